@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { systemRuntime } from '../src/actors/system-runtime.ts'
 import { whyNoCgroups } from '../src/agent/containers/launchers/linux/cgroup-tree.ts'
 import { childrenOf, commandLine } from '../src/agent/machine/processes/process-table.ts'
-import { usageIn } from '../src/agent/machine/processes/session-usage.ts'
+import { parseUsage } from '../src/agent/machine/processes/session-usage.ts'
 import { silentLogger } from '../src/base/log.ts'
 import { pack, type TaskRequest } from '../src/framework/packing.ts'
 import { Scheduler } from '../src/framework/scheduler.ts'
@@ -18,7 +18,7 @@ import { type Contest, experiment } from './harness.ts'
 import { freePorts } from './ports.ts'
 import type { Scope } from './scope.ts'
 
-const THROUGH = 'agent_crowd.tasks'
+const THROUGHPUT = 'agent_crowd.tasks'
 const PLAIN = 'agent_crowd.tasks_without_isolation'
 const MEMORY = 'agent_crowd.memory'
 const STATISTICS = 'agent_crowd.statistics'
@@ -30,14 +30,14 @@ const TASKS = 500
 const CROWD = 1_000
 const LIMIT_MS = 240_000
 /** How often statistics are asked for, once a second. In this time each container is measured as often as in a long run. */
-const LOOKS = 60
+const REQUESTS = 60
 
 const limit = (what: string) => ({ what, unit: '' })
 
 export const experiments = [
   experiment({
     figures: {
-      [THROUGH]: {
+      [THROUGHPUT]: {
         unit: 'tasks/s',
         baseline: { what: 'crun run, the same limits and namespaces, one after the other' },
         goal: { atLeast: 1 },
@@ -45,7 +45,7 @@ export const experiments = [
     },
     runs: 3,
     skip: missing,
-    open: openThrough,
+    open: openThroughput,
   }),
   experiment({
     figures: {
@@ -139,7 +139,7 @@ const tasksOf = (count: number, command: string): TaskRequest[] =>
   }))
 
 const ROOT = `mesos_bench_${process.pid}_crowd`
-const HELD = [
+const ISOLATED = [
   '--launcher=linux',
   `--isolation=${ISOLATION}`,
   `--cgroups_root=${ROOT}`,
@@ -165,7 +165,7 @@ async function openCluster(scope: Scope, { isHeld = true } = {}) {
     scope.start(process.execPath, [built(program), '--ip=127.0.0.1', ...args], {
       stdio: ['ignore', 'ignore', 'pipe'],
     })
-  const says = (child: ChildProcess, what: RegExp): Promise<void> =>
+  const waitForLog = (child: ChildProcess, what: RegExp): Promise<void> =>
     new Promise((resolve, reject) => {
       let text = ''
       child.stderr!.on('data', (bytes: Buffer) => {
@@ -182,26 +182,26 @@ async function openCluster(scope: Scope, { isHeld = true } = {}) {
       `--work_dir=${agentDir}`,
       `--runtime_dir=${memory}/run`,
       '--resources=cpus:1000;mem:1000000;disk:100000',
-      ...(isHeld ? HELD : ['--launcher=posix']),
+      ...(isHeld ? ISOLATED : ['--launcher=posix']),
     )
   const master = start('master', `--port=${masterPort}`, `--work_dir=${masterDir}`)
-  await says(master, /leading/)
+  await waitForLog(master, /leading/)
   const agent = startAgent()
-  await says(agent, /registered with the master/)
+  await waitForLog(agent, /registered with the master/)
   const runtime = await systemRuntime({ log: silentLogger })
   scope.defer(() => runtime.shutdown())
   const crowd = new Crowd(`127.0.0.1:${masterPort}`, isHeld)
   runtime.spawn(crowd)
   const url = `http://127.0.0.1:${agentPort}`
-  return { crowd, agent, startAgent, says, url }
+  return { crowd, agent, startAgent, says: waitForLog, url }
 }
 
-async function openThrough(scope: Scope): Promise<Contest<typeof THROUGH>> {
+async function openThroughput(scope: Scope): Promise<Contest<typeof THROUGHPUT>> {
   const { crowd } = await openCluster(scope)
   const crun = openCrun(scope)
   return {
-    ours: async () => ({ [THROUGH]: await paceOf(crowd) }),
-    baseline: async () => ({ [THROUGH]: TASKS / (await crun.run(TASKS, 1)) }),
+    ours: async () => ({ [THROUGHPUT]: await throughputOf(crowd) }),
+    baseline: async () => ({ [THROUGHPUT]: TASKS / (await crun.run(TASKS, 1)) }),
   }
 }
 
@@ -209,13 +209,13 @@ async function openThrough(scope: Scope): Promise<Contest<typeof THROUGH>> {
 async function openPlain(scope: Scope): Promise<Contest<typeof PLAIN>> {
   const { crowd } = await openCluster(scope, { isHeld: false })
   return {
-    ours: async () => ({ [PLAIN]: await paceOf(crowd) }),
+    ours: async () => ({ [PLAIN]: await throughputOf(crowd) }),
     baseline: () => ({ [PLAIN]: 150 }),
   }
 }
 
 /** Tasks a second, from the first launch until the last end is acknowledged. */
-async function paceOf(crowd: Crowd): Promise<number> {
+async function throughputOf(crowd: Crowd): Promise<number> {
   const from = performance.now()
   const before = crowd.finished
   await crowd.run(tasksOf(TASKS, '/bin/true'), () => crowd.finished - before === TASKS)
@@ -231,7 +231,7 @@ async function openCrowd(
     ours: async () => {
       await crowd.run(tasksOf(CROWD, '/bin/sleep 1000'), () => crowd.running === CROWD)
       const memory = memoryMb(cluster.agent.pid!)
-      const cpuPercent = await share(cluster.agent.pid!, LOOKS, async () => {
+      const cpuPercent = await cpuShare(cluster.agent.pid!, REQUESTS, async () => {
         const statistics = (await (await fetch(`${url}/monitor/statistics`)).json()) as unknown[]
         if (statistics.length !== CROWD) throw new Error(`${statistics.length} have statistics`)
       })
@@ -276,11 +276,11 @@ function memoryMb(pid: number): number {
  * The CPU use of the agent and its cgroup shell, in per cent of one core, while `act` runs `times` times, once a second. The agent's own
  * polling is included: subtracting a separate measurement of it is too noisy.
  */
-async function share(pid: number, times: number, act: () => Promise<void>): Promise<number> {
+async function cpuShare(pid: number, times: number, act: () => Promise<void>): Promise<number> {
   const shells = childrenOf(pid).filter(child => commandLine(child).includes('mesos-cgroups'))
   const cpuSeconds = (): number =>
     [pid, ...shells]
-      .map(each => usageIn(readFileSync(`/proc/${each}/stat`, 'latin1')))
+      .map(each => parseUsage(readFileSync(`/proc/${each}/stat`, 'latin1')))
       .reduce((sum, { userSecs, systemSecs }) => sum + userSecs + systemSecs, 0)
   const before = cpuSeconds()
   const from = performance.now()

@@ -24,7 +24,7 @@ import { containerOfExecutor, containerOfTask } from './executors/container-of.t
 import type { CheckpointDisk } from './machine/disk/checkpoint-disk.ts'
 import { metaLatestLink } from './machine/disk/meta-paths.ts'
 import { sandboxDir } from './machine/disk/paths.ts'
-import { followMachine, reportFollowed } from './machine/follow-machine.ts'
+import { reconcileHostResources, logResourceChanges } from './machine/resource-changes.ts'
 import { nestedContainer } from './state/nested.ts'
 
 export interface RecoverAgentOptions {
@@ -84,8 +84,8 @@ function resourcesNow(
   log: Logger,
 ): readonly Resource[] {
   const used = wasRestarted ? Resources.empty : usedBefore(found)
-  const followed = followMachine(found.info.resources ?? [], resources, detected, used)
-  reportFollowed(log, followed)
+  const followed = reconcileHostResources(found.info.resources ?? [], resources, detected, used)
+  logResourceChanges(log, followed)
   return followed.resources
 }
 

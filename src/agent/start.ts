@@ -31,7 +31,7 @@ import { SystemDisk } from './machine/disk/system-checkpoint-disk.ts'
 import { SystemVolumes } from './machine/disk/system-volume-files.ts'
 import { SystemFiles } from './machine/disk/system-sandbox-files.ts'
 import { Trash } from './machine/disk/trash.ts'
-import { Upkeep } from './machine/disk/upkeep.ts'
+import { FileRestorer } from './machine/disk/file-restorer.ts'
 import { createArchive, extractArchive } from './machine/disk/volume-archive.ts'
 import { findProgram } from './machine/programs.ts'
 import { volumeAccess } from './machine/volume-access.ts'
@@ -194,7 +194,7 @@ async function systemWorld(
     log,
   })
   // By now the runtime directory has all of the agent's own files (as opposed to those of containers), so `Upkeep` can record them.
-  const upkeep = new Upkeep({
+  const upkeep = new FileRestorer({
     directory: runtimeDir,
     isLasting: path => isLasting(path, token),
     touches: [runtimeDir, metaDir(workDir)],

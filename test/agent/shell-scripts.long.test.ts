@@ -9,7 +9,7 @@ import {
   enterCommand,
   initCommand,
 } from '../../src/agent/containers/launchers/linux/init-script.ts'
-import type { MountWords } from '../../src/agent/containers/launchers/linux/mount-order.ts'
+import type { MountArgs } from '../../src/agent/containers/launchers/linux/mount-order.ts'
 import { lateMount } from '../../src/agent/containers/launchers/linux/mount-script.ts'
 import { linuxPrograms } from '../../src/agent/containers/launchers/linux/programs.ts'
 import { posixScripts } from '../../src/agent/containers/launchers/posix/posix-script.ts'
@@ -19,7 +19,7 @@ import {
   CGROUP_FUNCTIONS,
   DESCRIBE_HIERARCHY,
 } from '../../src/agent/machine/cgroups/cgroup-script.ts'
-import { settlingLines } from '../../src/agent/machine/processes/own-process.ts'
+import { resetInheritedScript } from '../../src/agent/machine/processes/own-process.ts'
 import { whyMissing } from '../process/debian.ts'
 
 const hasShellcheck = (): boolean => spawnSync('shellcheck', ['--version']).status === 0
@@ -42,7 +42,7 @@ function findings([name, text, shell]: Script): string {
 function assembledScripts(): Script[] {
   const programs = linuxPrograms()
   const owner = { uid: 1, gid: 1, groups: [] }
-  const mount: MountWords = ['bind', '/a', '', '/b', '/c', '', '']
+  const mount: MountArgs = ['bind', '/a', '', '/b', '/c', '', '']
   const toolbox = {
     directory: '/dev',
     networkFiles: [],
@@ -51,14 +51,14 @@ function assembledScripts(): Script[] {
   }
   const root = { path: '/root', sandbox: '/box', toolbox }
   const scriptIn = (command: readonly string[]): string => command[command.indexOf('-c') + 1]!
-  const init = (more: Partial<LaunchPlan>, mounts: MountWords[], isDirect = false): string => {
+  const init = (more: Partial<LaunchPlan>, mounts: MountArgs[], isDirect = false): string => {
     const paths = { sandbox: '/box', statusPath: '/status', leasePath: '/lease', doors: [] }
     const plan = { ...emptyPlan(), ...more }
     return scriptIn(
       initCommand({ programs, plan, isDirect, mounts, front: [], argv: [], ...paths }),
     )
   }
-  const posix = posixScripts(settlingLines())
+  const posix = posixScripts(resetInheritedScript())
   const terminal = { size: { rows: 1, columns: 1 }, uid: 1, noted: '/terminal' }
   return [
     ['guard', GUARD],
@@ -67,7 +67,7 @@ function assembledScripts(): Script[] {
     ['direct init', init({}, [], true)],
     ['init with mounts', init({}, [mount])],
     ['init in an image', init({ root, owner, namespaces: new Set(['pid']) }, [mount])],
-    ['exec', scriptIn(enterCommand({ nsenter: '', pid: 1, plan: emptyPlan(), doors: [] }))],
+    ['exec', scriptIn(enterCommand({ nsenter: '', pid: 1, plan: emptyPlan(), joinFiles: [] }))],
     ['late mount', scriptIn(lateMount(mount, owner, programs))],
     ['terminal', scriptIn(inTerminal(['true'], terminal))],
     ['posix exec', posix.exec],

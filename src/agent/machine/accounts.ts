@@ -10,13 +10,13 @@ import { OUTPUT_FLAGS, OUTPUT_MODE } from './disk/output-files.ts'
 const run = promisify(execFile)
 
 /** An account is looked up again after this time, so that a change of its groups needs no restart of the agent. */
-const KNOWN_MS = 60_000
-const LOOKUP_MS = 5_000
+const CACHE_MS = 60_000
+const LOOKUP_TIMEOUT_MS = 5_000
 /** Account names that id(1) cannot mistake for an option. */
 const NAME = /^[A-Za-z0-9_][A-Za-z0-9_.@-]*\$?$/
 
 /** Others may pass through the directory, but not list it. */
-const PASSAGE_MODE = 0o711
+const TRAVERSE_MODE = 0o711
 
 /** An account's numeric ids on this host. */
 export interface Account {
@@ -53,22 +53,22 @@ interface SandboxPaths {
 /** Accounts as id(1) reports them: the name service may be a company-wide directory such as LDAP. */
 export class SystemAccounts implements Accounts {
   readonly #now: () => number
-  readonly #known = new Map<string, { readonly atMs: number; readonly account: Promise<Account> }>()
+  readonly #cache = new Map<string, { readonly atMs: number; readonly account: Promise<Account> }>()
 
   constructor(now: () => number) {
     this.#now = now
   }
 
   find(name: string): Promise<Account> {
-    const known = this.#known.get(name)
-    if (known && this.#now() - known.atMs < KNOWN_MS) return known.account
-    for (const [other, { atMs }] of this.#known) {
-      if (this.#now() - atMs >= KNOWN_MS) this.#known.delete(other)
+    const cached = this.#cache.get(name)
+    if (cached && this.#now() - cached.atMs < CACHE_MS) return cached.account
+    for (const [other, { atMs }] of this.#cache) {
+      if (this.#now() - atMs >= CACHE_MS) this.#cache.delete(other)
     }
     const account = lookUp(name)
-    this.#known.set(name, { atMs: this.#now(), account })
+    this.#cache.set(name, { atMs: this.#now(), account })
     // A failure is not remembered: the account may be created at any moment.
-    account.catch(() => this.#known.delete(name))
+    account.catch(() => this.#cache.delete(name))
     return account
   }
 
@@ -88,8 +88,8 @@ export class SystemAccounts implements Accounts {
     const { cwd, parentSandbox: outer } = sandbox
     await chown(cwd, uid, gid)
     if (outer === undefined || !cwd.startsWith(`${outer}/`)) return
-    await chmod(outer, PASSAGE_MODE)
-    await chmod(dirname(cwd), PASSAGE_MODE)
+    await chmod(outer, TRAVERSE_MODE)
+    await chmod(dirname(cwd), TRAVERSE_MODE)
   }
 }
 
@@ -98,7 +98,7 @@ async function lookUp(name: string): Promise<Account> {
     new UserError('not_found', `the user '${name}' does not exist on this host${why}`)
   if (!NAME.test(name)) throw none('')
   const ask = async (what: string): Promise<number[]> => {
-    const { stdout } = await run('id', [what, name], { timeout: LOOKUP_MS })
+    const { stdout } = await run('id', [what, name], { timeout: LOOKUP_TIMEOUT_MS })
     return stdout.trim().split(/\s+/).map(Number)
   }
   try {

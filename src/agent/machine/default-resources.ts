@@ -23,17 +23,17 @@ export const AGENTS_ON_MACHINE = 'MESOS_AGENTS_ON_MACHINE'
 
 const MB = 2 ** 20
 const GB_IN_MB = 1024
-const MEM_KEPT_MB = GB_IN_MB
-const DISK_KEPT_MB = 5 * GB_IN_MB
+const MEM_RESERVED_MB = GB_IN_MB
+const DISK_RESERVED_MB = 5 * GB_IN_MB
 /** Amounts to use where the system reports none. */
 const FALLBACK = { cpus: 1, memMb: GB_IN_MB, diskMb: 10 * GB_IN_MB }
 /** Minimum memory of an agent that shares its host with others. Half of this amount is offered. */
 const MIN_MEM_MB = 512
 const DEFAULT_PORTS = { begin: 31_000, end: 32_000 }
 
-/** Offers all but `keptMb`, or half if the host has less than twice as much. */
-function share(totalMb: number, keptMb: number): number {
-  return Math.floor(totalMb >= 2 * keptMb ? totalMb - keptMb : totalMb / 2)
+/** Offers all but `reservedMb`, or half if the host has less than twice as much. */
+function share(totalMb: number, reservedMb: number): number {
+  return Math.floor(totalMb >= 2 * reservedMb ? totalMb - reservedMb : totalMb / 2)
 }
 
 /** The share that each of several agents has of a host: at least a CPU and some memory, or no usual task would fit anywhere. */
@@ -57,8 +57,11 @@ export function machineResources({ cpus, memBytes, diskBytes, gpus }: Machine): 
   })
   return [
     scalar('cpus', cpus ?? FALLBACK.cpus),
-    scalar('mem', memBytes === undefined ? FALLBACK.memMb : share(memBytes / MB, MEM_KEPT_MB)),
-    scalar('disk', diskBytes === undefined ? FALLBACK.diskMb : share(diskBytes / MB, DISK_KEPT_MB)),
+    scalar('mem', memBytes === undefined ? FALLBACK.memMb : share(memBytes / MB, MEM_RESERVED_MB)),
+    scalar(
+      'disk',
+      diskBytes === undefined ? FALLBACK.diskMb : share(diskBytes / MB, DISK_RESERVED_MB),
+    ),
     { name: 'ports', type: 'RANGES', ranges: { range: [DEFAULT_PORTS] } },
     ...(gpus ? [scalar('gpus', gpus)] : []),
   ]

@@ -7,14 +7,14 @@ import { UserError } from '../../base/errors.ts'
 
 const DIRECTORIES = ['/usr/bin', '/bin', '/usr/sbin', '/sbin', '/usr/local/bin']
 
-interface Need {
+interface Requirement {
   /** The package and its first version that has all the options. */
   readonly from: string
   readonly options: readonly string[]
 }
 
 /** Options that the agent cannot do without. docs/internals/agent.md lists all programs. */
-const NEEDS: Readonly<Record<string, Need>> = {
+const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
   bpftool: { from: 'bpftool 5.6', options: [] },
   du: { from: 'coreutils 5.1', options: ['--null', '--one-file-system', '--block-size'] },
   mount: { from: 'util-linux 2.21', options: ['--no-canonicalize'] },
@@ -33,8 +33,8 @@ const NEEDS: Readonly<Record<string, Need>> = {
 const OF_COREUTILS = /^(chmod|chown|cp|env|head|mkdir|mkfifo|mknod|nice|stty|sync|tty|wc)$/
 
 const packageOf = (name: string): string =>
-  NEEDS[name]
-    ? `${NEEDS[name].from} or newer`
+  REQUIREMENTS[name]
+    ? `${REQUIREMENTS[name].from} or newer`
     : OF_COREUTILS.test(name)
       ? 'coreutils'
       : 'util-linux'
@@ -64,7 +64,7 @@ export function findProgram(name: string, neededBy: string, directories = DIRECT
 }
 
 const missingOption = (name: string, path: string): string | undefined =>
-  NEEDS[name]?.options.find(option => !hasOption(path, option))
+  REQUIREMENTS[name]?.options.find(option => !hasOption(path, option))
 
 const helps = new Map<string, string>()
 
@@ -72,7 +72,7 @@ const helps = new Map<string, string>()
  * Whether an executable's help text, which is cached, lists an option. One that times out on a busy
  * host is assumed to have it: otherwise the launch reports the error.
  */
-export function hasOption(path: string, option: string, timeoutMs = HELP_MS): boolean {
+export function hasOption(path: string, option: string, timeoutMs = HELP_TIMEOUT_MS): boolean {
   let help = helps.get(path)
   if (help === undefined) {
     const { stdout, stderr, error } = spawnSync(path, ['--help'], {
@@ -88,4 +88,4 @@ export function hasOption(path: string, option: string, timeoutMs = HELP_MS): bo
   return new RegExp(`(^|[\\s,[])${option}(?![\\w-])`, 'm').test(help)
 }
 
-const HELP_MS = 10_000
+const HELP_TIMEOUT_MS = 10_000

@@ -5,7 +5,7 @@ import { messageOf } from '../../base/errors.ts'
 import type { Resource } from '../../messages/resource.ts'
 import { Resources } from '../../resources/resources.ts'
 import type { AgentContext } from '../context.ts'
-import { followMachine, reportFollowed } from '../machine/follow-machine.ts'
+import { reconcileHostResources, logResourceChanges } from '../machine/resource-changes.ts'
 import { withReserved } from '../state/stored-resources.ts'
 import { usedResources } from '../state/used.ts'
 import { registerAnew } from './registration.ts'
@@ -47,9 +47,9 @@ function follow(a: AgentContext, now: readonly Resource[], said: string): string
     ...before.filter(each => !isDetected(each)),
     ...withReserved(now.filter(isDetected), detected, state.stored.resources),
   ]
-  const followed = followMachine(before, wanted, detected, usedResources(state))
+  const followed = reconcileHostResources(before, wanted, detected, usedResources(state))
   const { resources, changed } = followed
-  const why = reportFollowed(log, followed, said)
+  const why = logResourceChanges(log, followed, said)
   if (changed.length > 0) {
     state.info = { ...state.info, resources: [...resources] }
     if (state.info.id) {

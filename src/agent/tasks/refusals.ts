@@ -4,7 +4,7 @@
 import { whyMalformedNetworks, whyNoNetworks } from '../containers/spec/network-demands.ts'
 import { whyNoLimits, whyNotInDefaultExecutor, whyUnsupported } from '../containers/spec/demands.ts'
 import type { Isolation } from '../containers/spec/isolation.ts'
-import { whyNotInDocker } from '../containers/docker/demands.ts'
+import { dockerValidationError } from '../containers/docker/validation.ts'
 import type { ContainerizerName } from '../containers/spec/containerizer-names.ts'
 import type { CommandInfo } from '../../messages/command.ts'
 import type { ContainerInfo } from '../../messages/container.ts'
@@ -146,7 +146,7 @@ function unsupportedContainer(
   if (container?.type === 'DOCKER') {
     if (!containerizers.has('docker')) return noContainerizer('Docker')
     const command = task.executor?.command ?? task.command
-    const why = whyNotInDocker(container, command, resourcesOf(task, task.executor))
+    const why = dockerValidationError(container, command, resourcesOf(task, task.executor))
     if (why !== undefined) return launchFailed(`Failed to launch container: ${why}`)
     const { network = 'HOST' } = container.docker!
     const isReached = [task.check?.type, task.health_check?.type].every(

@@ -10,7 +10,7 @@ import {
   agentFlags,
   FALLBACK_WORK_DIR,
 } from '../../agent/flags.ts'
-import { settleOwnProcess } from '../../agent/machine/processes/own-process.ts'
+import { resetInheritedSettings } from '../../agent/machine/processes/own-process.ts'
 import { messageOf, UserError } from '../../base/errors.ts'
 import { locate } from '../client/locate.ts'
 import type { Command } from '../shell/main.ts'
@@ -31,7 +31,7 @@ export const agentCommand: Command<typeof agentFlags> = {
     "mesos-agent --master=10.0.0.1:5050 --work_dir=/var/lib/mesos --resources='cpus:4;mem:8192' --attributes=rack:r1",
   ],
   run: async (flags, { warnings }) => {
-    const resetSettings = settleOwnProcess()
+    const resetSettings = resetInheritedSettings()
     // Processes that the agent starts get this path, and run in other directories. So it has to be absolute.
     const workDir = resolve(flags.work_dir ?? FALLBACK_WORK_DIR)
     if (flags.work_dir === undefined) makeDirectory('work_dir', workDir)

@@ -1,6 +1,6 @@
 // How a task ended: in words, and as an exit status. Pure.
 
-import { exitCodeOf, waitStatusIn } from '../../agent/machine/processes/wait-status.ts'
+import { exitCodeOf, parseWaitStatus } from '../../agent/machine/processes/wait-status.ts'
 import { largestIn } from '../../messages/largest-processes.ts'
 import { clean } from './table.ts'
 
@@ -18,7 +18,7 @@ export const NOT_RUN = 125
 /** The exit status of the task's program, as a shell reports it. */
 export function taskExitStatus({ state, message = '' }: Ended): number {
   if (state === 'TASK_FINISHED') return 0
-  const status = waitStatusIn(message)
+  const status = parseWaitStatus(message)
   return status === undefined ? NOT_RUN : shellStatus(status)
 }
 

@@ -8,12 +8,12 @@
 import type { Clock } from '../../../actors/clock.ts'
 import { UserError } from '../../../base/errors.ts'
 import type { CommandInfo } from '../../../messages/command.ts'
-import { BASH, named } from '../../machine/processes/program-name.ts'
+import { BASH, withArgv0 } from '../../machine/processes/program-name.ts'
 import type { runProgram } from '../../machine/processes/run-program.ts'
 import { exitedWith } from '../../machine/processes/wait-status.ts'
 import { splitEnvironment } from '../launchers/late-environment.ts'
 import type { Entrance, Launcher, StartedProcess } from '../launchers/launcher.ts'
-import { inFront } from '../launchers/linux/init-script.ts'
+import { wrappers } from '../launchers/linux/init-script.ts'
 import { commandEnvironment } from '../spec/environment.ts'
 import type { LaunchPlan } from '../spec/launch-plan.ts'
 import type { Resume } from '../spec/local-actor.ts'
@@ -58,8 +58,8 @@ export class ContainerExec {
   async exec(spec: ExecSpec, stop: AbortSignal): Promise<number> {
     const { cwd, plan, front, extra, env } = await this.#prepareExec(spec)
     const { initially, front: late } = splitEnvironment(env)
-    const program = named(spec, plan.root?.toolbox.command(BASH))
-    const [first, ...rest] = [...front, ...inFront(plan, late), ...program]
+    const program = withArgv0(spec, plan.root?.toolbox.command(BASH))
+    const [first, ...rest] = [...front, ...wrappers(plan, late), ...program]
     return this.#o.run({ argv: [first!, ...rest], env: { ...initially, ...extra }, cwd }, stop)
   }
 

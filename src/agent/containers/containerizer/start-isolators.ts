@@ -31,7 +31,7 @@ import { capabilitiesIsolator, nnpIsolator, rlimitsIsolator } from '../isolators
 import { secretIsolator } from '../isolators/volume-secret.ts'
 import type { CgroupTree } from '../launchers/linux/cgroup-tree.ts'
 import { DeviceFiles, DevicePrograms } from '../launchers/linux/device-lists.ts'
-import { keepToolbox } from '../launchers/linux/toolbox.ts'
+import { cacheToolbox } from '../launchers/linux/toolbox.ts'
 import { startCni } from '../networks/start.ts'
 import type { DeviceLists } from '../spec/cgroups.ts'
 import { ISOLATORS, type IsolatorName } from '../spec/isolation.ts'
@@ -119,7 +119,7 @@ function underLinuxLauncher(
   return {
     'filesystem/linux': async () =>
       filesystemIsolator({
-        toolbox: await keepToolbox(runtimeDir, gpus ? [...gpus.devices, ...gpus.control] : []),
+        toolbox: await cacheToolbox(runtimeDir, gpus ? [...gpus.devices, ...gpus.control] : []),
         sandboxDirectory: flags.sandbox_directory,
       }),
     'docker/runtime': () => dockerRuntimeIsolator(flags.docker_ignore_runtime),

@@ -5,11 +5,11 @@ import type { Runtime } from '../../../actors/runtime/runtime.ts'
 import type { Logger } from '../../../base/log.ts'
 import type { Ranges } from '../../../resources/ranges.ts'
 import { SystemAccounts } from '../../machine/accounts.ts'
-import { openPassages } from '../../machine/disk/passages.ts'
+import { makeTraversable } from '../../machine/disk/traversal.ts'
 import { volumeAccess } from '../../machine/volume-access.ts'
 import type { Gpus } from '../../machine/gpus.ts'
 import { runProgram } from '../../machine/processes/run-program.ts'
-import { wayOut } from '../../machine/processes/way-out.ts'
+import { createEscapeCgroups } from '../../machine/processes/systemd-escape.ts'
 import { programAt } from '../../machine/programs.ts'
 import { AgentGuard } from '../guard/agent-guard.ts'
 import { newToken } from '../guard/runtime-token.ts'
@@ -18,7 +18,7 @@ import { startProvisioner } from '../images/start.ts'
 import { CgroupTree } from '../launchers/linux/cgroup-tree.ts'
 import { LinuxLauncher } from '../launchers/linux/linux-launcher.ts'
 import { linuxPrograms } from '../launchers/linux/programs.ts'
-import { rehearse } from '../launchers/linux/rehearsal.ts'
+import { checkCgroups } from '../launchers/linux/preflight.ts'
 import { PosixLauncher } from '../launchers/posix/posix-launcher.ts'
 import type { LoggerFlags } from '../logger/flags.ts'
 import { startLogger } from '../logger/start.ts'
@@ -82,10 +82,10 @@ export async function startContainerizer(start: ContainerizerStart): Promise<Con
     workDir === undefined
       ? undefined
       : await startProvisioner({ flags, workDir, web, runtime, log, ...(metrics && { metrics }) })
-  const doors = wayOut({ isWanted: flags.systemd_enable_support, root, log })
-  const logger = await startLogger({ flags, runtimeDir, token, doors, log })
+  const joinFiles = createEscapeCgroups({ isEnabled: flags.systemd_enable_support, root, log })
+  const logger = await startLogger({ flags, runtimeDir, token, joinFiles, log })
   const setpriv = programAt('setpriv')
-  const closed = workDir !== undefined && isRoot() ? openPassages(workDir) : []
+  const closed = workDir !== undefined && isRoot() ? makeTraversable(workDir) : []
   if (closed.length > 0) {
     log.warn(
       { closed },
@@ -120,7 +120,7 @@ export async function startContainerizer(start: ContainerizerStart): Promise<Con
     runtimeDir,
     log,
     token,
-    doors,
+    doors: joinFiles,
     ...(recoveryTimeoutMs !== undefined && { recoveryTimeoutMs }),
   }
   if (!linux) {
@@ -129,7 +129,7 @@ export async function startContainerizer(start: ContainerizerStart): Promise<Con
   }
   const { tree, programs } = linux
   const controllers = [...new Set(isolators.flatMap(isolator => isolator.controllers ?? []))]
-  await rehearse(tree, controllers, isolators)
+  await checkCgroups(tree, controllers, isolators)
   const launcher = new LinuxLauncher({
     programs,
     logger,

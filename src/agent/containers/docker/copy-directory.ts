@@ -2,7 +2,7 @@
 
 import { UserError } from '../../../base/errors.ts'
 import type { DockerCommand } from './docker-command.ts'
-import { messageIn } from './docker-state.ts'
+import { errorSummary } from './docker-state.ts'
 import { containerName, csv, LABEL } from './run-options.ts'
 
 export interface ImageSource {
@@ -41,5 +41,5 @@ export async function copyDirectory(
   const removed = await docker.run(['rm', '--force', '--volumes', '--', name])
   // After an abort the daemon may still be creating the container.
   if (!removed.ok || signal.aborted) removeLater(name)
-  if (!ok) throw new UserError('internal', messageIn(stderr))
+  if (!ok) throw new UserError('internal', errorSummary(stderr))
 }

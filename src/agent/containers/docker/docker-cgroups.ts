@@ -63,7 +63,7 @@ export async function signalMarked(
   name: KillSignal,
 ): Promise<boolean> {
   let isAny = false
-  for (let looks = 0; looks < (name === 'SIGKILL' ? MAX_LOOKS : 1); looks++) {
+  for (let sweeps = 0; sweeps < (name === 'SIGKILL' ? MAX_SWEEPS : 1); sweeps++) {
     const pids = (await membersOf(cgroups, containerId)).filter(pid => hasVariable(pid, variable))
     if (pids.length === 0) break
     isAny = true
@@ -81,15 +81,15 @@ async function membersOf(cgroups: DockerCgroups, containerId: string): Promise<s
   }
 }
 
-const MAX_LOOKS = 5
+const MAX_SWEEPS = 5
 
 const hasVariable = (pid: string, variable: string): boolean =>
   readProcFile(`${pid}/environ`).split('\0').includes(variable)
 
 /** Start time of a process, which tells it from a later process with the same pid. Undefined if there is no such process. */
-export const startOf = (pid: number): string | undefined => readStat(pid)?.start
+export const startTimeOf = (pid: number): string | undefined => readStat(pid)?.start
 
 /** Kills a container's first process, and with it the container, when Docker does not do it. */
 export function killDirectly(pid: number, start: string | undefined): void {
-  if (start !== undefined && startOf(pid) === start) signalTo(pid, 'SIGKILL')
+  if (start !== undefined && startTimeOf(pid) === start) signalTo(pid, 'SIGKILL')
 }

@@ -16,7 +16,7 @@ export const CLIENT_RESOURCES = {
   limits: { cpus: Number.POSITIVE_INFINITY, memMb: Number.POSITIVE_INFINITY },
 }
 
-export interface DockerAnswer {
+export interface DockerResult {
   /** Whether the exit status was 0. */
   readonly ok: boolean
   /** Exit status. Undefined if the command was killed or not started. */
@@ -59,11 +59,11 @@ export class DockerCommand {
   async run(
     args: readonly string[],
     { timeoutMs, signal: stop, isLong }: DockerRun = {},
-  ): Promise<DockerAnswer> {
-    const asked = { argv: [...this.words, ...args] as const, env: this.env, stop }
+  ): Promise<DockerResult> {
+    const request = { argv: [...this.words, ...args] as const, env: this.env, stop }
     const { code, stdout, stderr, why } = isLong
-      ? await this.#programs.runBeside({ ...asked, timeoutMs })
-      : await this.#programs.run({ ...asked, timeoutMs: timeoutMs ?? TIMEOUT_MS })
+      ? await this.#programs.runBeside({ ...request, timeoutMs })
+      : await this.#programs.run({ ...request, timeoutMs: timeoutMs ?? TIMEOUT_MS })
     return { ok: code === 0, code, stdout, stderr: why === '' ? stderr : `${stderr}\n${why}` }
   }
 }

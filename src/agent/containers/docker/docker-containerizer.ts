@@ -31,16 +31,16 @@ import type {
 } from '../spec/processes.ts'
 import { copyDirectory } from './copy-directory.ts'
 import { treeOf } from '../../machine/processes/process-table.ts'
-import { type DockerCgroups, startOf } from './docker-cgroups.ts'
+import { type DockerCgroups, startTimeOf } from './docker-cgroups.ts'
 import { CLIENT_RESOURCES, type DockerCommand } from './docker-command.ts'
 import { DockerExecs } from './docker-exec.ts'
 import type { DockerRecords } from './docker-records.ts'
-import { type DockerState, messageIn } from './docker-state.ts'
+import { type DockerState, errorSummary } from './docker-state.ts'
 import type { ImagePulls } from './image-pulls.ts'
-import { DockerEnds, type DockerContainer } from './docker-ends.ts'
+import { DockerExits, type DockerContainer } from './docker-exits.ts'
 import { containerName, idOf, type RunSettings, runOptions } from './run-options.ts'
 import { presenceOf } from './presence.ts'
-import type { DockerQuestions } from './questions.ts'
+import type { DockerQueries } from './docker-queries.ts'
 import type { Removals } from './removals.ts'
 
 /** Placeholder for the state when `docker inspect` fails. */
@@ -55,7 +55,7 @@ const MB = 2 ** 20
 export interface DockerContainerizerOptions {
   readonly inner: Processes & { close(): Promise<void> }
   readonly docker: DockerCommand
-  readonly questions: DockerQuestions
+  readonly queries: DockerQueries
   readonly pulls: ImagePulls
   readonly records: DockerRecords
   readonly removals: Removals
@@ -74,7 +74,7 @@ export interface DockerContainerizerOptions {
 
 export class DockerContainerizer implements Processes {
   readonly #o: DockerContainerizerOptions
-  readonly #ends: DockerEnds
+  readonly #exits: DockerExits
   readonly #execs: DockerExecs
   readonly #launching = new Map<string, AbortController>()
   readonly #containers = new Map<string, DockerContainer>()
@@ -84,9 +84,9 @@ export class DockerContainerizer implements Processes {
   constructor(options: DockerContainerizerOptions) {
     this.#o = options
     this.#resume = options.resume ?? (promise => promise)
-    const { docker, questions, clock, log } = options
+    const { docker, queries, clock, log } = options
     this.#execs = new DockerExecs({ ...options, token: options.settings.token })
-    this.#ends = new DockerEnds({ docker, questions, clock, log, isClosed: () => this.#isClosed })
+    this.#exits = new DockerExits({ docker, queries, clock, log, isClosed: () => this.#isClosed })
   }
 
   async launch(spec: LaunchSpec): Promise<LaunchedProcess> {
@@ -98,16 +98,16 @@ export class DockerContainerizer implements Processes {
     try {
       if (this.#o.fetch) await this.#resume(this.#o.fetch(spec, abort.signal))
       const { image, force_pull_image = false } = spec.container.docker!
-      const pulling = this.#o.pulls.have(image, force_pull_image, abort.signal)
+      const pulling = this.#o.pulls.ensure(image, force_pull_image, abort.signal)
       // The name is not validated yet, and may contain credentials.
       const name = image.replace(/^.*@(?!sha256:)/s, '***@')
       await this.#resume(pulling, `container ${id}: pulling image ${name}`)
-      this.#check(abort.signal)
+      this.#throwIfCancelled(abort.signal)
       this.#o.volumes.begin(spec, undefined, 'mounts')
       if (spec.volumes) await this.#seedVolumes(spec, image, abort.signal)
       records.add(id)
       await this.#create(spec)
-      this.#check(abort.signal)
+      this.#throwIfCancelled(abort.signal)
       return await this.#resume(this.#start(spec), `container ${id}: starting the Docker container`)
     } catch (error) {
       this.#clear(id, 'now')
@@ -130,7 +130,7 @@ export class DockerContainerizer implements Processes {
     return this.#o.inner.hold?.(containerId) ?? (() => {})
   }
 
-  #check(signal: AbortSignal): void {
+  #throwIfCancelled(signal: AbortSignal): void {
     if (signal.aborted) throw new UserError('unavailable', 'The launch was cancelled.')
     if (this.#isClosed) throw new UserError('unavailable', 'The agent is shutting down.')
   }
@@ -144,7 +144,7 @@ export class DockerContainerizer implements Processes {
       copyDirectory(source, path, target),
     )
     await this.#resume(seeding, `container ${containerId}: seeding volumes`)
-    this.#check(signal)
+    this.#throwIfCancelled(signal)
   }
 
   async #create(spec: LaunchSpec): Promise<void> {
@@ -160,7 +160,7 @@ export class DockerContainerizer implements Processes {
       if (!ok)
         throw new UserError(
           'internal',
-          `Docker failed to create the container: ${messageIn(stderr)}`,
+          `Docker failed to create the container: ${errorSummary(stderr)}`,
         )
     } finally {
       records.removeEnvironment(id)
@@ -168,7 +168,7 @@ export class DockerContainerizer implements Processes {
   }
 
   async #start(spec: LaunchSpec): Promise<LaunchedProcess> {
-    const { inner, docker, questions, clock } = this.#o
+    const { inner, docker, queries, clock } = this.#o
     const { containerId: id, survives, cwd, stdoutPath, stderrPath, command } = spec
     const name = containerName(id)
     const client = await inner.launch({
@@ -190,19 +190,19 @@ export class DockerContainerizer implements Processes {
       // The agent is shutting down. The next agent will inspect the container.
       if (this.#isClosed) return new Promise(() => {})
       const isLast = hasEnded
-      const state = await this.#resume(questions.inspect(name)).catch((): typeof UNKNOWN => UNKNOWN)
+      const state = await this.#resume(queries.inspect(name)).catch((): typeof UNKNOWN => UNKNOWN)
       // The container may be running, so the launch must not be reported as failed.
       if (state === UNKNOWN) continue
-      if (state?.hasStarted) return this.#watched(spec, client, state)
+      if (state?.hasStarted) return this.#watch(spec, client, state)
       if (!isLast) continue
       inner.forget?.(id)
       const why = client.whyNeverRan?.() ?? (state?.error || 'Docker did not start the container')
-      throw new UserError('internal', messageIn(why))
+      throw new UserError('internal', errorSummary(why))
     }
   }
 
   /** Watches a started container until it exits. */
-  #watched(
+  #watch(
     { containerId: id, resources, limits, container: info, volumes }: RecoverableContainer,
     client: LaunchedProcess,
     state: DockerState,
@@ -214,7 +214,7 @@ export class DockerContainerizer implements Processes {
       name: containerName(id),
       pid,
       first,
-      firstStart: startOf(first),
+      firstStart: startTimeOf(first),
       stopSignal,
       resources: resources ?? { cpus: 0, memMb: 0 },
       limits: limits ?? {},
@@ -225,8 +225,8 @@ export class DockerContainerizer implements Processes {
     this.#o.volumes.recover(id, volumes)
     this.#o.cgroups.add(id, first)
     const exited = async (): Promise<number> => {
-      const ofClient = await client.exited
-      const waitStatus = await this.#resume(this.#ends.of(container, ofClient))
+      const clientStatus = await client.exited
+      const waitStatus = await this.#resume(this.#exits.of(container, clientStatus))
       this.#clear(id, 'later')
       return waitStatus
     }
@@ -251,15 +251,15 @@ export class DockerContainerizer implements Processes {
 
   /** Removes a container that may still run. Its record stays until Docker confirms the removal, so that a guard can end it. */
   async #removeNow(id: string, name: string): Promise<void> {
-    const { clock, docker, questions, log, records } = this.#o
+    const { clock, docker, queries, log, records } = this.#o
     const backoff = new Backoff({ firstMs: FIRST_RETRY_MS, maxMs: MAX_RETRY_MS })
     while (!this.#isClosed) {
       const { ok, stderr } = await this.#resume(
         docker.run(['rm', '--force', '--volumes', '--', name]),
       )
-      if (ok || (await this.#resume(questions.left([name]))).length === 0) return records.remove(id)
+      if (ok || (await this.#resume(queries.left([name]))).length === 0) return records.remove(id)
       log.warn(
-        { container_id: name, error: messageIn(stderr) },
+        { container_id: name, error: errorSummary(stderr) },
         'failed to remove Docker container; retrying',
       )
       await new Promise<void>(resolve => clock.delay(backoff.nextMs(), resolve))
@@ -281,8 +281,8 @@ export class DockerContainerizer implements Processes {
         .filter(({ container }) => container?.type === 'DOCKER')
         .map(one => [containerName(one.containerId), one]),
     )
-    const names = await this.#resume(this.#o.questions.names())
-    const states = await this.#resume(this.#o.questions.inspectAll(names))
+    const names = await this.#resume(this.#o.queries.names())
+    const states = await this.#resume(this.#o.queries.inspectAll(names))
     for (const [name, one] of ours) {
       const { containerId: id } = one
       const client = clients.get(id)
@@ -290,16 +290,16 @@ export class DockerContainerizer implements Processes {
       if (state?.hasStarted || (state && client)) {
         // If the attached command is gone, later output is lost, but Docker still reports the exit status. The stand-in has the pid 0 if
         // the container has exited, and then gets no signal.
-        const stand: LaunchedProcess = { pid: state.pid, exited: Promise.resolve(0) }
-        found.set(id, this.#watched(one, client ?? stand, state))
+        const placeholder: LaunchedProcess = { pid: state.pid, exited: Promise.resolve(0) }
+        found.set(id, this.#watch(one, client ?? placeholder, state))
       } else if (state) this.#clear(id, 'now')
       // No state means that somebody removed the container. The attached command's exit status is then used instead.
     }
-    for (const name of names) if (!ours.has(name)) this.#endOrphan(name, states.get(name))
+    for (const name of names) if (!ours.has(name)) this.#killOrphan(name, states.get(name))
     return found
   }
 
-  #endOrphan(name: string, state: DockerState | undefined): void {
+  #killOrphan(name: string, state: DockerState | undefined): void {
     const { killsOrphans, log, records, removals } = this.#o
     const id = idOf(name)
     if (!state?.isRunning) {
@@ -319,7 +319,7 @@ export class DockerContainerizer implements Processes {
       if (container.pid !== pid) continue
       // When the agent shuts down, its executors stop and request kills. Containers that survive
       // the agent must not be killed by that.
-      if (!this.#isClosed) this.#ends.kill(container, signal)
+      if (!this.#isClosed) this.#exits.kill(container, signal)
       return
     }
     this.#execs.killTree(pid, signal)
@@ -351,7 +351,7 @@ export class DockerContainerizer implements Processes {
   async pids(containerId: string): Promise<readonly number[]> {
     const container = this.#containers.get(containerId)
     if (!container) return this.#o.inner.pids?.(containerId) ?? []
-    return startOf(container.first) === container.firstStart ? treeOf(container.first) : []
+    return startTimeOf(container.first) === container.firstStart ? treeOf(container.first) : []
   }
 
   input(containerId: string): Input | undefined {
@@ -364,7 +364,7 @@ export class DockerContainerizer implements Processes {
     if (!container) return inner.update?.(containerId, resources, limits)
     // Docker removes the cgroups as soon as the container's first process has exited.
     const isRunning = (): boolean =>
-      this.#containers.has(containerId) && startOf(container.first) === container.firstStart
+      this.#containers.has(containerId) && startTimeOf(container.first) === container.firstStart
     await resize(isolators, container, { resources, limits }, isRunning)
   }
 

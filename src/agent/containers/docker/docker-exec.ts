@@ -14,11 +14,11 @@ import type { ExecSpec, JoinedProcess, JoinSpec, KillSignal, Processes } from '.
 import { markOf } from '../../machine/processes/process-table.ts'
 import { CONTAINER_MARK } from '../../machine/processes/process-table.ts'
 import { exitedWith } from '../../machine/processes/wait-status.ts'
-import { type DockerCgroups, signalMarked, startOf } from './docker-cgroups.ts'
+import { type DockerCgroups, signalMarked, startTimeOf } from './docker-cgroups.ts'
 import type { DockerCommand } from './docker-command.ts'
-import type { DockerContainer } from './docker-ends.ts'
+import type { DockerContainer } from './docker-exits.ts'
 import type { DockerRecords } from './docker-records.ts'
-import { messageIn } from './docker-state.ts'
+import { errorSummary } from './docker-state.ts'
 import { splitEnvironment } from './run-options.ts'
 
 const MARK = 'MESOS_EXEC_MARK'
@@ -27,7 +27,7 @@ const MARK = 'MESOS_EXEC_MARK'
 const NEVER_DETACHED = '--detach-keys=ctrl-@,ctrl-_,ctrl-@,ctrl-_,ctrl-@,ctrl-_'
 
 /** Docker may still start a program whose `docker exec` has exited. These are the times after which the search for it is repeated. */
-const LATE_MS = [500, 2_000, 10_000]
+const SWEEP_DELAYS_MS = [500, 2_000, 10_000]
 
 export interface DockerExecsOptions {
   readonly docker: DockerCommand
@@ -67,12 +67,12 @@ export class DockerExecs {
       if (stop.aborted) {
         const end = () => signalMarked(cgroups, id, `${MARK}=${mark}`, 'SIGKILL')
         await end()
-        for (const ms of LATE_MS) clock.delay(ms, end)
+        for (const ms of SWEEP_DELAYS_MS) clock.delay(ms, end)
       }
       // `docker exec` exits with the program's status, or with 1 if the container does not run. A container ends with its first process.
-      const hasEnded = firstStart !== undefined && startOf(first) !== firstStart
+      const hasEnded = firstStart !== undefined && startTimeOf(first) !== firstStart
       if (code === undefined || (code !== 0 && hasEnded)) {
-        throw new UserError('not_found', messageIn(stderr))
+        throw new UserError('not_found', errorSummary(stderr))
       }
       return exitedWith(code)
     } finally {
@@ -109,7 +109,7 @@ export class DockerExecs {
       this.#joined.delete(process.pid)
       records.removeEnvironment(joined)
       await signal('SIGKILL')
-      for (const ms of LATE_MS) clock.delay(ms, () => signal('SIGKILL'))
+      for (const ms of SWEEP_DELAYS_MS) clock.delay(ms, () => signal('SIGKILL'))
       return waitStatus
     }
     return { ...process, exited: ended() }

@@ -19,7 +19,7 @@ export const InspectedNetworks = {
 const Inspected = v.object(InspectedNetworks)
 
 /** Undefined if the container is on the host's network. */
-export function addressesIn({
+export function parseAddresses({
   HostConfig,
   NetworkSettings,
 }: v.InferOutput<typeof Inspected>): readonly string[] | undefined {

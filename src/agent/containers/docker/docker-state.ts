@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { exitedWith } from '../../machine/processes/wait-status.ts'
-import { addressesIn, InspectedNetworks } from './docker-networks.ts'
+import { parseAddresses, InspectedNetworks } from './docker-networks.ts'
 
 /** Podman before version 5 answers with the signal's number. */
 const StopSignal = v.optional(
@@ -58,7 +58,7 @@ export function parseInspect(text: string): DockerState[] {
     waitStatus: exitedWith(State.ExitCode),
     error: State.Error,
     stopSignal: /^[A-Z0-9+-]{1,16}$/.test(Config.StopSignal ?? '') ? Config.StopSignal! : 'SIGTERM',
-    addresses: addressesIn(networks),
+    addresses: parseAddresses(networks),
     text: JSON.stringify([(json as unknown[])[i]]),
   }))
 }
@@ -74,7 +74,7 @@ export function parseNames(text: string): string[] {
 const MAX_MESSAGE = 1_000
 
 /** The useful part of what a failed docker command printed. */
-export function messageIn(stderr: string): string {
+export function errorSummary(stderr: string): string {
   const lines = stderr
     .split('\n')
     .map(line => line.replaceAll(/[^\x20-\x7e\u00a0-\uffff]/g, ' ').trim())

@@ -2,11 +2,11 @@
 
 import type { Timed } from '../../../actors/metrics.ts'
 import { UserError } from '../../../base/errors.ts'
-import type { DockerAnswer, DockerCommand } from './docker-command.ts'
-import { messageIn } from './docker-state.ts'
+import type { DockerResult, DockerCommand } from './docker-command.ts'
+import { errorSummary } from './docker-state.ts'
 
 interface Pull {
-  readonly answer: Promise<DockerAnswer>
+  readonly answer: Promise<DockerResult>
   readonly cancel: AbortController
   waiting: number
 }
@@ -22,23 +22,23 @@ export class ImagePulls {
   }
 
   /** Resolves when Docker has the image. Rejects with Docker's error, or when `signal` is aborted. */
-  async have(image: string, isForced: boolean, signal: AbortSignal): Promise<void> {
+  async ensure(image: string, isForced: boolean, signal: AbortSignal): Promise<void> {
     if (!isForced) {
       const found = await this.#docker.run(['image', 'inspect', '--format={{.Id}}', '--', image])
       if (found.ok) return
       // The image is missing, or Docker does not respond. In the second case a pull would report that the registry has no such image.
       const { ok, stderr } = await this.#docker.run(['version', '--format={{.Server.Version}}'])
-      if (!ok) throw new UserError('unavailable', `Docker failed: ${messageIn(stderr)}`)
+      if (!ok) throw new UserError('unavailable', `Docker failed: ${errorSummary(stderr)}`)
     }
     const { ok, stderr } = await this.#pull(image, signal)
     if (ok) return
-    throw new UserError('not_found', `Failed to pull the image '${image}': ${messageIn(stderr)}`)
+    throw new UserError('not_found', `Failed to pull the image '${image}': ${errorSummary(stderr)}`)
   }
 
-  async #pull(image: string, signal: AbortSignal): Promise<DockerAnswer> {
+  async #pull(image: string, signal: AbortSignal): Promise<DockerResult> {
     const pull = this.#pulls.get(image) ?? this.#begin(image)
     pull.waiting++
-    const abandoned = new Promise<DockerAnswer>(resolve => {
+    const abandoned = new Promise<DockerResult>(resolve => {
       const given = { ok: false, code: undefined, stdout: '', stderr: 'the launch was cancelled' }
       if (signal.aborted) resolve(given)
       signal.addEventListener('abort', () => resolve(given))

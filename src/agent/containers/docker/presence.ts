@@ -10,9 +10,9 @@ export function presenceOf(info: ContainerInfo | undefined, state: DockerState):
   const { addresses, text } = state
   const data = textToBase64(text)
   if (addresses === undefined) return { data }
-  const { ip_addresses: _, ...asked } = info?.network_infos?.[0] ?? {}
+  const { ip_addresses: _, ...request } = info?.network_infos?.[0] ?? {}
   const network: NetworkInfo = {
-    ...asked,
+    ...request,
     ip_addresses: addresses.map(each => ({
       protocol: each.includes(':') ? 'IPv6' : 'IPv4',
       ip_address: each,

@@ -3,16 +3,16 @@
 import type { Clock } from '../../../actors/clock.ts'
 import type { Logger } from '../../../base/log.ts'
 import type { DockerCommand } from './docker-command.ts'
-import { messageIn } from './docker-state.ts'
-import type { DockerQuestions } from './questions.ts'
+import { errorSummary } from './docker-state.ts'
+import type { DockerQueries } from './docker-queries.ts'
 
 /** How many containers one command removes. */
-const AT_ONCE = 50
+const BATCH_SIZE = 50
 const RETRY_MS = 60_000
 
 export interface RemovalsOptions {
   readonly docker: Pick<DockerCommand, 'run'>
-  readonly questions: Pick<DockerQuestions, 'left'>
+  readonly queries: Pick<DockerQueries, 'left'>
   readonly delayMs: number
   readonly clock: Clock
   readonly log: Logger
@@ -49,15 +49,15 @@ export class Removals {
   }
 
   async #remove(): Promise<void> {
-    const { clock, docker, questions, log } = this.#o
+    const { clock, docker, queries, log } = this.#o
     const later = this.#due.findIndex(({ atMs }) => atMs > clock.now())
-    const count = Math.min(AT_ONCE, later === -1 ? this.#due.length : later)
+    const count = Math.min(BATCH_SIZE, later === -1 ? this.#due.length : later)
     const names = this.#due.splice(0, count).map(({ name }) => name)
     if (names.length > 0 && !this.#isClosed) {
       const { ok, stderr } = await docker.run(['rm', '--force', '--volumes', '--', ...names])
-      const left = ok ? [] : await questions.left(names)
+      const left = ok ? [] : await queries.left(names)
       if (left.length > 0 && !this.#isClosed) {
-        const fields = { names: left, error: messageIn(stderr) }
+        const fields = { names: left, error: errorSummary(stderr) }
         log.warn(fields, 'failed to remove Docker containers; retrying')
         for (const name of left) this.add(name, RETRY_MS)
       }

@@ -45,7 +45,9 @@ export interface RunOptions {
 export function runOptions(spec: LaunchSpec, settings: RunSettings): RunOptions {
   const container = spec.container!
   const docker = container.docker!
-  const { lines, words: odd } = splitEnvironment(environmentOf(spec, settings.sandboxDirectory))
+  const { lines, words: extraVariables } = splitEnvironment(
+    environmentOf(spec, settings.sandboxDirectory),
+  )
   const isShell = spec.command?.shell !== false
   return {
     environment: lines.map(line => `${line}\n`).join(''),
@@ -56,7 +58,7 @@ export function runOptions(spec: LaunchSpec, settings: RunSettings): RunOptions 
       ...limits(spec, settings),
       ...(docker.privileged ? ['--privileged'] : []),
       `--env-file=${settings.envPath}`,
-      ...odd.map(variable => `--env=${variable}`),
+      ...extraVariables.map(variable => `--env=${variable}`),
       `--mount=${csv(['type=bind', `source=${spec.cwd}`, `target=${settings.sandboxDirectory}`])}`,
       ...persistent(spec.volumes, settings.sandboxDirectory),
       ...volumes(container, spec, settings.sandboxDirectory),
@@ -139,8 +141,8 @@ function network(
 ): string[] {
   const { network: mode = 'HOST', port_mappings: mappings = [] } = docker!
   const name = mode === 'USER' ? infos![0]!.name! : mode.toLowerCase()
-  const isTold = docker!.parameters?.some(({ key }) => key.startsWith('dns'))
-  const dns = isTold ? undefined : dnsFor(entries, mode, name)
+  const hasDnsParameter = docker!.parameters?.some(({ key }) => key.startsWith('dns'))
+  const dns = hasDnsParameter ? undefined : dnsFor(entries, mode, name)
   return [
     `--network=${name}`,
     ...(hostname === undefined ? [] : [`--hostname=${hostname}`]),
@@ -192,9 +194,13 @@ function volumeWord(
   const from = source?.docker_volume?.name ?? (isInSandbox ? `${sandbox}/${path}` : path)
   // An anonymous volume, which Docker removes with the container.
   if (from === undefined) return `--volume=${inside}`
-  const spread = source?.host_path?.mount_propagation?.mode
+  const propagationMode = source?.host_path?.mount_propagation?.mode
   const propagation =
-    spread === 'BIDIRECTIONAL' ? 'rshared' : spread === 'HOST_TO_CONTAINER' ? 'rslave' : undefined
+    propagationMode === 'BIDIRECTIONAL'
+      ? 'rshared'
+      : propagationMode === 'HOST_TO_CONTAINER'
+        ? 'rslave'
+        : undefined
   if (!from.includes(':')) {
     const modes = [mode === 'RO' ? 'ro' : 'rw', ...(propagation ? [propagation] : [])]
     return `--volume=${from}:${inside}:${modes.join(',')}`

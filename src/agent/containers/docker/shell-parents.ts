@@ -7,7 +7,7 @@
 
 import { existsSync } from 'node:fs'
 import { constants } from 'node:os'
-import { lives } from '../../machine/processes/adopted-processes.ts'
+import { isRunningProcess } from '../../machine/processes/adopted-processes.ts'
 import {
   childrenOf,
   programName,
@@ -48,7 +48,7 @@ export function terminateBehindShell(
   return {
     isPending: () => {
       // A wrapper that died of the signal has left its children to process 1.
-      if (!termination.isPending() && lives(first, start)) {
+      if (!termination.isPending() && isRunningProcess(first, start)) {
         termination.signal(programsBehind(first), signal)
       }
       return termination.isPending()

@@ -17,14 +17,14 @@ import { DockerCgroups } from './docker-cgroups.ts'
 import { commandEnvironment, DockerCommand, findCommand } from './docker-command.ts'
 import { DockerContainerizer } from './docker-containerizer.ts'
 import { DockerRecords } from './docker-records.ts'
-import { messageIn } from './docker-state.ts'
+import { errorSummary } from './docker-state.ts'
 import type { DockerFlags } from './flags.ts'
 import { containerizersOf } from '../spec/containerizer-names.ts'
 import { ImagePulls } from './image-pulls.ts'
-import { DockerQuestions } from './questions.ts'
+import { DockerQueries } from './docker-queries.ts'
 import { Removals } from './removals.ts'
 
-const ANSWER_MS = 30_000
+const VERSION_TIMEOUT_MS = 30_000
 
 export type Closable = Processes & { close(): Promise<void> }
 
@@ -69,17 +69,17 @@ export async function startDocker(start: DockerStart): Promise<Closable> {
     commandEnvironment(path),
   )
   const { ok, stdout, stderr } = await docker.run(['version', '--format={{.Server.Version}}'], {
-    timeoutMs: ANSWER_MS,
+    timeoutMs: VERSION_TIMEOUT_MS,
   })
   if (!ok || !/^\d+\./.test(stdout)) {
-    throw new UserError('unavailable', `Cannot connect to Docker: ${messageIn(stderr)}`, {
+    throw new UserError('unavailable', `Cannot connect to Docker: ${errorSummary(stderr)}`, {
       hint: "Start the Docker daemon, set '--docker_socket' to its socket, or remove docker from '--containerizers'.",
     })
   }
   log.info({ version: stdout.trim(), socket: flags.docker_socket }, 'connected to Docker')
   // The guard reads this record, so it has to exist before `inner` starts the guard.
   records.command(docker.words)
-  const questions = new DockerQuestions(docker, token)
+  const queries = new DockerQueries(docker, token)
   const timing = start.metrics?.timing(
     'containerizer/docker/image_pull_ms',
     'How long Docker takes to pull an image.',
@@ -88,10 +88,10 @@ export async function startDocker(start: DockerStart): Promise<Closable> {
   return new DockerContainerizer({
     inner: await inner(),
     docker,
-    questions,
+    queries,
     pulls: new ImagePulls(docker, timing && timedBy(clock, timing)),
     records,
-    removals: new Removals({ docker, questions, delayMs: flags.docker_remove_delay, clock, log }),
+    removals: new Removals({ docker, queries, delayMs: flags.docker_remove_delay, clock, log }),
     cgroups,
     isolators: [
       cpuIsolator(cgroups, flags.cgroups_enable_cfs),

@@ -17,12 +17,16 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
 import { messageOf, UserError } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/log.ts'
-import { lives } from '../../machine/processes/adopted-processes.ts'
-import { mayHaveMarked, recordToken, survivalOf, textOf } from './container-records.ts'
+import { isRunningProcess } from '../../machine/processes/adopted-processes.ts'
+import { mayHaveMarked, recordToken, survivalToken, readRecord } from './container-records.ts'
 import { makeDirectories } from '../../machine/disk/make-directories.ts'
 import { containersDir, dockerContainersDir } from '../../machine/disk/paths.ts'
 import { isAnyLeftBehind, readStat } from '../../machine/processes/process-table.ts'
-import { closeDoors, groupsOf, outside } from '../../machine/processes/way-out.ts'
+import {
+  removeEscapeCgroups,
+  escapeCgroupsOf,
+  outsideService,
+} from '../../machine/processes/systemd-escape.ts'
 import { DEFAULT_RECOVERY_TIMEOUT_MS } from '../spec/processes.ts'
 import { GUARD } from './guard-script.ts'
 import { isToken, newToken } from './runtime-token.ts'
@@ -31,10 +35,10 @@ import { signalTo } from '../../machine/processes/signal-to.ts'
 const SHELL = '/bin/sh'
 
 /** A guard that exits sooner than this is not restarted: something is wrong with the host. */
-const GUARD_MIN_LIFE_MS = 1_000
-/** A killed guard takes a moment to exit: it is polled every `RETRY_MS`, for at most `MAX_DYING_MS`. */
+const GUARD_MIN_UPTIME_MS = 1_000
+/** A killed guard takes a moment to exit: it is polled every `RETRY_MS`, for at most `EXIT_TIMEOUT_MS`. */
 const RETRY_MS = 5
-const MAX_DYING_MS = 5_000
+const EXIT_TIMEOUT_MS = 5_000
 
 export interface AgentGuardOptions {
   /** The runtime directory; created if it is missing. Several agents may share it. */
@@ -47,7 +51,7 @@ export interface AgentGuardOptions {
   /** Directories that the guard removes in the end, if they are empty. */
   readonly removes?: readonly string[]
   /** Cgroup join files outside the agent's systemd service, from `createEscapeCgroups`. */
-  readonly doors?: readonly string[]
+  readonly joinFiles?: readonly string[]
 }
 
 export class AgentGuard {
@@ -55,10 +59,10 @@ export class AgentGuard {
   /** Names this agent's containers among those of other agents with the same runtime directory. */
   readonly token: string
   /** Processes that outlive the agent first join these cgroups (`outsideService`). */
-  readonly doors: readonly string[]
-  readonly #life = randomBytes(4).toString('hex')
+  readonly joinFiles: readonly string[]
+  readonly #instanceId = randomBytes(4).toString('hex')
   readonly #log: Logger
-  readonly #patienceS: number
+  readonly #recoveryTimeoutS: number
   #guard: ChildProcess | undefined
   #closed = false
 
@@ -66,9 +70,9 @@ export class AgentGuard {
     const { runtimeDir, log, token, recoveryTimeoutMs = DEFAULT_RECOVERY_TIMEOUT_MS } = options
     this.runtimeDir = runtimeDir
     this.token = token ?? newToken()
-    this.doors = options.doors ?? []
+    this.joinFiles = options.joinFiles ?? []
     this.#log = log
-    this.#patienceS = recoveryTimeoutMs / 1_000
+    this.#recoveryTimeoutS = recoveryTimeoutMs / 1_000
   }
 
   /**
@@ -82,14 +86,14 @@ export class AgentGuard {
       makeDirectories(containersDir(runtimeDir))
       makeDirectories(guard.#leasesDir)
       makeDirectories(guard.#guardsDir)
-      guard.#forgetOtherBoots()
+      guard.#removeOtherBoots()
       await guard.#takeOver()
       recordToken(runtimeDir, guard.token)
       guard.#sweep()
-      guard.#endOrphans()
+      guard.#guardOrphans()
       writeFileSync(
         guard.leasePath,
-        leaseText([...groupsOf(guard.doors), ...(options.removes ?? [])]),
+        leaseText([...escapeCgroupsOf(guard.joinFiles), ...(options.removes ?? [])]),
       )
     } catch (error) {
       if (error instanceof UserError) throw error
@@ -105,7 +109,7 @@ export class AgentGuard {
 
   /** This file exists as long as the guard watches. */
   get leasePath(): string {
-    return `${this.#leasesDir}/${this.token}.${this.#life}`
+    return `${this.#leasesDir}/${this.token}.${this.#instanceId}`
   }
 
   get isClosed(): boolean {
@@ -123,11 +127,11 @@ export class AgentGuard {
       await this.#dismiss(guard)
       // A guard that keeps running must not keep this process alive.
       guard.unref()
-      refOf(guard.stdout, false)
+      setRef(guard.stdout, false)
     }
     // If the guard was killed, nobody else removes its lease.
     rmSync(this.leasePath, { force: true })
-    closeDoors(this.doors)
+    removeEscapeCgroups(this.joinFiles)
   }
 
   #dismiss(guard: ChildProcess): Promise<void> {
@@ -135,7 +139,7 @@ export class AgentGuard {
       guard.once('exit', () => resolve())
       onLine(guard, 'done', resolve)
       guard.ref()
-      refOf(guard.stdout, true)
+      setRef(guard.stdout, true)
       guard.stdin?.end()
     })
   }
@@ -149,10 +153,10 @@ export class AgentGuard {
   }
 
   /** Removes records from before the host was restarted: their process ids and start times would now name other processes. */
-  #forgetOtherBoots(): void {
+  #removeOtherBoots(): void {
     const path = `${this.runtimeDir}/boot_id`
-    const boot = textOf('/proc/sys/kernel/random/boot_id')
-    const before = textOf(path)
+    const boot = readRecord('/proc/sys/kernel/random/boot_id')
+    const before = readRecord(path)
     if (boot === undefined || boot === before) return
     if (before !== undefined) {
       for (const directory of [containersDir(this.runtimeDir), this.#leasesDir, this.#guardsDir]) {
@@ -166,15 +170,15 @@ export class AgentGuard {
   async #takeOver(): Promise<void> {
     const leases = readdirSync(this.#leasesDir).filter(name => name.startsWith(`${this.token}.`))
     for (const name of leases) {
-      if (!isAlive(textOf(`${this.#leasesDir}/${name}`))) continue
+      if (!isAlive(readRecord(`${this.#leasesDir}/${name}`))) continue
       throw new UserError('path_in_use', 'Another agent is running with this work directory.', {
         hint: `Stop it, or use another --work_dir. Its pid is in ${this.#leasesDir}/${name}.`,
       })
     }
     for (const name of leases) rmSync(`${this.#leasesDir}/${name}`, { force: true })
-    await this.#endGuard()
-    if (!this.#hasSomethingToEnd()) return
-    const sweeper = spawnGuard(this.doors, [this.runtimeDir, this.token, this.leasePath, ''])
+    await this.#killPreviousGuard()
+    if (!this.#hasLeftovers()) return
+    const sweeper = spawnGuard(this.joinFiles, [this.runtimeDir, this.token, this.leasePath, ''])
     sweeper.stdin?.end()
     await new Promise<void>(resolve => {
       sweeper.ref()
@@ -187,9 +191,9 @@ export class AgentGuard {
    * Whether anything but surviving containers is left. The guard's shell takes milliseconds per
    * container and process, so running it needlessly would delay a restart by seconds.
    */
-  #hasSomethingToEnd(): boolean {
+  #hasLeftovers(): boolean {
     const { runtimeDir, token } = this
-    const isSpared = (id: string): boolean => survivalOf(runtimeDir, id) === token
+    const isSpared = (id: string): boolean => survivalToken(runtimeDir, id) === token
     if (readdirSync(containersDir(runtimeDir)).some(id => !isSpared(id))) return true
     const docker = dockerContainersDir(runtimeDir, token)
     if (existsSync(docker) && readdirSync(docker).some(id => !isSpared(id))) return true
@@ -197,10 +201,10 @@ export class AgentGuard {
   }
 
   /** Kills the previous agent's guard, with its children. */
-  async #endGuard(): Promise<void> {
+  async #killPreviousGuard(): Promise<void> {
     const path = `${this.#guardsDir}/${this.token}`
-    const record = textOf(path)
-    for (let waitedMs = 0; isAlive(record) && waitedMs < MAX_DYING_MS; waitedMs += RETRY_MS) {
+    const record = readRecord(path)
+    for (let waitedMs = 0; isAlive(record) && waitedMs < EXIT_TIMEOUT_MS; waitedMs += RETRY_MS) {
       signalTo(-Number.parseInt(record!, 10), 'SIGKILL')
       await new Promise(resolve => setTimeout(resolve, RETRY_MS))
     }
@@ -224,21 +228,26 @@ export class AgentGuard {
   }
 
   /** Starts a guard, which acts immediately, for each token whose agent and guard are both dead. */
-  #endOrphans(): void {
+  #guardOrphans(): void {
     const leases = new Map<string, string>()
     for (const name of readdirSync(this.#leasesDir)) leases.set(name.split('.')[0]!, name)
     const tokens = new Set([...leases.keys(), ...readdirSync(this.#guardsDir)])
     for (const token of tokens) {
       if (!isToken(token) || token === this.token) continue
-      if (isAlive(textOf(`${this.#guardsDir}/${token}`))) continue
+      if (isAlive(readRecord(`${this.#guardsDir}/${token}`))) continue
       const lease = `${this.#leasesDir}/${leases.get(token) ?? `${token}.none`}`
-      if (isAlive(textOf(lease))) continue
+      if (isAlive(readRecord(lease))) continue
       this.#log.warn(
         { token },
         'killing the containers of an agent that died together with its guard',
       )
       if (!existsSync(lease)) writeFileSync(lease, leaseText([]))
-      const guard = spawnGuard(this.doors, [this.runtimeDir, token, lease, String(this.#patienceS)])
+      const guard = spawnGuard(this.joinFiles, [
+        this.runtimeDir,
+        token,
+        lease,
+        String(this.#recoveryTimeoutS),
+      ])
       guard.stdin?.end()
     }
   }
@@ -246,11 +255,11 @@ export class AgentGuard {
   /** Starts the guard. Resolves when the guard has recorded its pid. */
   async #start(): Promise<void> {
     const startedAtMs = performance.now()
-    const guard = spawnGuard(this.doors, [
+    const guard = spawnGuard(this.joinFiles, [
       this.runtimeDir,
       this.token,
       this.leasePath,
-      String(this.#patienceS),
+      String(this.#recoveryTimeoutS),
     ])
     this.#guard = guard
     await new Promise<void>(resolve => {
@@ -261,7 +270,7 @@ export class AgentGuard {
           { why },
           'the guard process, which kills tasks if the agent dies, exited unexpectedly',
         )
-        if (performance.now() - startedAtMs >= GUARD_MIN_LIFE_MS) void this.#start()
+        if (performance.now() - startedAtMs >= GUARD_MIN_UPTIME_MS) void this.#start()
       }
       onLine(guard, 'watching', resolve)
       guard.once('exit', (code, by) => ended(by ?? `exit status ${code}`))
@@ -270,22 +279,28 @@ export class AgentGuard {
     })
     // The guard must not keep this process alive.
     guard.unref()
-    refOf(guard.stdout, false)
+    setRef(guard.stdout, false)
   }
 }
 
 /** Whether an agent of this token, or its guard, is alive. */
 export function isWatched(runtimeDir: string, token: string): boolean {
-  if (isAlive(textOf(`${runtimeDir}/guards/${token}`))) return true
+  if (isAlive(readRecord(`${runtimeDir}/guards/${token}`))) return true
   const leases = `${runtimeDir}/leases`
   if (!existsSync(leases)) return false
   return readdirSync(leases).some(
-    name => name.startsWith(`${token}.`) && isAlive(textOf(`${leases}/${name}`)),
+    name => name.startsWith(`${token}.`) && isAlive(readRecord(`${leases}/${name}`)),
   )
 }
 
-function spawnGuard(doors: readonly string[], args: readonly string[]): ChildProcess {
-  const [program, ...words] = outside(doors, [SHELL, '-c', GUARD, 'mesos-guard', ...args])
+function spawnGuard(joinFiles: readonly string[], args: readonly string[]): ChildProcess {
+  const [program, ...words] = outsideService(joinFiles, [
+    SHELL,
+    '-c',
+    GUARD,
+    'mesos-guard',
+    ...args,
+  ])
   const guard = spawn(program, words, {
     cwd: '/',
     env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' },
@@ -296,8 +311,8 @@ function spawnGuard(doors: readonly string[], args: readonly string[]): ChildPro
   guard.stdin?.on('error', () => {})
   guard.stdout?.on('error', () => {})
   guard.stdout?.resume()
-  refOf(guard.stdin, false)
-  refOf(guard.stdout, false)
+  setRef(guard.stdin, false)
+  setRef(guard.stdout, false)
   return guard
 }
 
@@ -308,7 +323,7 @@ function onLine(guard: ChildProcess, line: string, act: () => void): void {
 }
 
 /** Sets whether a pipe keeps this process alive. */
-function refOf(pipe: unknown, keeps: boolean): void {
+function setRef(pipe: unknown, keeps: boolean): void {
   const socket = pipe as { ref?: () => void; unref?: () => void } | null
   if (keeps) socket?.ref?.()
   else socket?.unref?.()
@@ -322,5 +337,5 @@ function leaseText(removes: readonly string[]): string {
 /** Whether a process is alive. `text` begins with its pid and start time. */
 function isAlive(text: string | undefined): boolean {
   const [pid, start] = text?.split('\n')[0]!.split(' ') ?? []
-  return start !== undefined && start !== '' && lives(Number(pid), start)
+  return start !== undefined && start !== '' && isRunningProcess(Number(pid), start)
 }

@@ -22,7 +22,7 @@ import {
   terminatingPath,
 } from '../../machine/disk/paths.ts'
 import { endedBySignal } from '../../machine/processes/wait-status.ts'
-import { parseEnd, type RecordedEnd } from './recorded-end.ts'
+import { parseExit, type RecordedExit } from './recorded-exit.ts'
 
 export interface RecordedPid {
   readonly pid: number
@@ -38,7 +38,7 @@ export function recordedContainers(runtimeDir: string): string[] {
 
 /** Undefined if there is no pid file, or it is incomplete. */
 export function readPid(runtimeDir: string, id: string): RecordedPid | undefined {
-  const text = textOf(pidPath(runtimeDir, id)) ?? ''
+  const text = readRecord(pidPath(runtimeDir, id)) ?? ''
   const [, pid, start, token] = /^(\d+)\n(\d*) ([0-9a-f]+)\n$/.exec(text) ?? []
   return pid === undefined ? undefined : { pid: Number(pid), start: start!, token: token! }
 }
@@ -68,8 +68,8 @@ export function recordCgroups(
 
 /** Whether a container with cgroups belongs to agents of this token. */
 export function isRecordedFor(runtimeDir: string, id: string, token: string): boolean {
-  if (survivalOf(runtimeDir, id) === token) return true
-  return textOf(cgroupsPath(runtimeDir, id))?.startsWith(`${token}\n`) ?? false
+  if (survivalToken(runtimeDir, id) === token) return true
+  return readRecord(cgroupsPath(runtimeDir, id))?.startsWith(`${token}\n`) ?? false
 }
 
 /** Writes the token's file. Must be called once, before the other records are written. */
@@ -98,12 +98,12 @@ const markingPath = (runtimeDir: string, token: string): string =>
 const tokenPath = (runtimeDir: string, token: string): string => `${runtimeDir}/tokens/${token}`
 
 /** Token of the agents that a surviving container belongs to; undefined if the container does not survive its agent. */
-export function survivalOf(runtimeDir: string, id: string): string | undefined {
-  return textOf(survivesPath(runtimeDir, id))?.trim()
+export function survivalToken(runtimeDir: string, id: string): string | undefined {
+  return readRecord(survivesPath(runtimeDir, id))?.trim()
 }
 
 /** Removes the record that a container outlives its agent. A container that is still starting finds the record gone, and exits. */
-export function forgetSurvival(runtimeDir: string, id: string): void {
+export function removeSurvival(runtimeDir: string, id: string): void {
   rmSync(survivesPath(runtimeDir, id), { force: true })
 }
 
@@ -125,10 +125,10 @@ export function isTerminating(runtimeDir: string, id: string): boolean {
  * How a container's program ended, as the shell that waited for it recorded; undefined if that shell never started. If the shell started
  * but recorded no end, it was killed, and the program with it.
  */
-export function readEnd(runtimeDir: string, id: string): RecordedEnd | undefined {
-  const text = textOf(statusPath(runtimeDir, id))
+export function readExit(runtimeDir: string, id: string): RecordedExit | undefined {
+  const text = readRecord(statusPath(runtimeDir, id))
   if (text === undefined) return undefined
-  return parseEnd(text) ?? { waitStatus: endedBySignal(constants.signals.SIGKILL) }
+  return parseExit(text) ?? { waitStatus: endedBySignal(constants.signals.SIGKILL) }
 }
 
 /** Longer than any record. More is not read: a task that is root can reach its own status file and write to it without end. */
@@ -138,7 +138,7 @@ const buffer = Buffer.alloc(2 ** 18)
  * The text of a record, or its beginning if it is too long; undefined if it cannot be read. Checks first that the file exists: a restarting
  * agent reads thousands of records, half of which are missing, and an exception is slower than the check.
  */
-export function textOf(path: string): string | undefined {
+export function readRecord(path: string): string | undefined {
   if (!existsSync(path)) return undefined
   try {
     const fd = openSync(path, 'r')

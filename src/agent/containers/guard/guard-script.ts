@@ -17,7 +17,7 @@
 // task, or the task finds that its agent is gone, and ends.
 
 import { CONTAINER_MARK } from '../../machine/processes/process-table.ts'
-import { OUTLIVES } from '../../machine/processes/way-out.ts'
+import { ESCAPE_CGROUP } from '../../machine/processes/systemd-escape.ts'
 
 /**
  * Arguments: runtime directory, token, lease, and how many seconds surviving containers may be without an agent.
@@ -227,7 +227,7 @@ if [ -n "$timeout" ]; then
   for root in $roots; do
     # The guard itself is in this cgroup, and moves to an ancestor. In v2, one that enables controllers refuses it.
     case $root in
-    */${OUTLIVES})
+    */${ESCAPE_CGROUP})
       above=\${root%/*/*}
       while [ -e "$above/cgroup.procs" ] && ! echo 0 >"$above/cgroup.procs"; do above=\${above%/*}; done
       ;;

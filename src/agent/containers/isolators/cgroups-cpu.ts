@@ -1,7 +1,7 @@
 // cgroups/cpu: gives a container its share of the CPUs under contention. CFS bandwidth control adds
 // a hard limit, which also applies when they are idle.
 
-import { type Cgroups, keyed } from '../spec/cgroups.ts'
+import { type Cgroups, keyedValue } from '../spec/cgroups.ts'
 import { CFS_PERIOD_US, cfsQuotaUs, cpuShares, cpuWeight } from '../spec/cgroup-values.ts'
 import type { Amounts } from '../spec/container.ts'
 import type { ContainerStatistics } from '../spec/usage.ts'
@@ -35,16 +35,17 @@ export function cpuIsolator(cgroups: Cgroups, isBounded: boolean, counts = false
     update: set,
     usage: async (id, _pid, statistics) => {
       const stat = await cgroups.of(id, 'cpu').read('cpu.stat')
-      statistics.cpus_nr_periods = keyed(stat, 'nr_periods') ?? 0
-      statistics.cpus_nr_throttled = keyed(stat, 'nr_throttled') ?? 0
+      statistics.cpus_nr_periods = keyedValue(stat, 'nr_periods') ?? 0
+      statistics.cpus_nr_throttled = keyedValue(stat, 'nr_throttled') ?? 0
       if (counts) await count(cgroups, id, statistics)
       if (cgroups.version === 2) {
-        statistics.cpus_throttled_time_secs = (keyed(stat, 'throttled_usec') ?? 0) / MICROSECONDS
-        statistics.cpus_user_time_secs = (keyed(stat, 'user_usec') ?? 0) / MICROSECONDS
-        statistics.cpus_system_time_secs = (keyed(stat, 'system_usec') ?? 0) / MICROSECONDS
+        statistics.cpus_throttled_time_secs =
+          (keyedValue(stat, 'throttled_usec') ?? 0) / MICROSECONDS
+        statistics.cpus_user_time_secs = (keyedValue(stat, 'user_usec') ?? 0) / MICROSECONDS
+        statistics.cpus_system_time_secs = (keyedValue(stat, 'system_usec') ?? 0) / MICROSECONDS
         return
       }
-      statistics.cpus_throttled_time_secs = (keyed(stat, 'throttled_time') ?? 0) / NANOSECONDS
+      statistics.cpus_throttled_time_secs = (keyedValue(stat, 'throttled_time') ?? 0) / NANOSECONDS
       const acct = cgroups.of(id, 'cpuacct')
       const read = (file: string): Promise<number> => acct.read(`cpuacct.${file}`).then(Number)
       const [total, user, system] = await Promise.all([

@@ -2,7 +2,7 @@
 // request. Above its limit, the kernel kills processes of the container. The agent then kills the rest of the container.
 
 import { largestPart } from '../../../messages/largest-processes.ts'
-import { type Cgroup, type Cgroups, keyed } from '../spec/cgroups.ts'
+import { type Cgroup, type Cgroups, keyedValue } from '../spec/cgroups.ts'
 import { memoryBytes, oomScoreAdj } from '../spec/cgroup-values.ts'
 import type { Limitation } from '../spec/usage.ts'
 import type { Isolator } from './isolator.ts'
@@ -16,7 +16,7 @@ const MB = 2 ** 20
 const OWN_EVENTS = ['memory.events.local', 'leaf/memory.events.local']
 
 /** A container that uses this share of its memory limit may soon run out of memory. */
-const NEARLY = 0.8
+const NEAR_LIMIT_RATIO = 0.8
 
 /** File names by cgroup version, and the value for "no limit". */
 const FILES = {
@@ -69,7 +69,7 @@ export function memoryIsolator({
     thresholdBytes: number,
   ): Promise<void> => {
     // The total usage includes the page cache, which the kernel can reclaim.
-    if ((keyed(await cgroup.read('memory.stat'), files.own) ?? 0) < thresholdBytes) return
+    if ((keyedValue(await cgroup.read('memory.stat'), files.own) ?? 0) < thresholdBytes) return
     const pids = (await cgroup.read(files.processes).catch(() => '')).split('\n').filter(Boolean)
     const found = largestOf?.(pids) ?? ''
     if (found !== '') largest.set(id, found)
@@ -97,7 +97,7 @@ export function memoryIsolator({
       await cgroup.write(files.soft, text(memoryBytes(memMb)))
       const hard = memoryBytes(limits.memMb ?? memMb)
       // The limit is never lowered: below the current usage, the kernel would kill processes.
-      if (hard <= bytesIn(await cgroup.read(files.hard))) return
+      if (hard <= parseBytes(await cgroup.read(files.hard))) return
       // The limit of memory plus swap must never be below the limit of memory alone.
       await limitSwap(cgroup, hard)
       await cgroup.write(files.hard, text(hard))
@@ -107,15 +107,15 @@ export function memoryIsolator({
       const [stat, total, hard, soft] = await Promise.all([
         cgroup.read('memory.stat'),
         cgroup.read(files.usage).then(Number),
-        cgroup.read(files.hard).then(bytesIn),
-        cgroup.read(files.soft).then(bytesIn),
+        cgroup.read(files.hard).then(parseBytes),
+        cgroup.read(files.soft).then(parseBytes),
       ])
       const isV1 = cgroups.version === 1
       statistics.mem_total_bytes = total
-      statistics.mem_rss_bytes = keyed(stat, files.own) ?? 0
-      statistics.mem_cache_bytes = keyed(stat, isV1 ? 'total_cache' : 'file') ?? 0
+      statistics.mem_rss_bytes = keyedValue(stat, files.own) ?? 0
+      statistics.mem_cache_bytes = keyedValue(stat, isV1 ? 'total_cache' : 'file') ?? 0
       statistics.mem_mapped_file_bytes =
-        keyed(stat, isV1 ? 'total_mapped_file' : 'file_mapped') ?? 0
+        keyedValue(stat, isV1 ? 'total_mapped_file' : 'file_mapped') ?? 0
       if (Number.isFinite(hard)) statistics.mem_limit_bytes = hard
       if (Number.isFinite(soft)) statistics.mem_soft_limit_bytes = soft
     },
@@ -124,10 +124,11 @@ export function memoryIsolator({
       const [events, used, limit] = await Promise.all([
         cgroup.read(files.events),
         cgroup.read(files.usage).then(Number),
-        cgroup.read(files.hard).then(bytesIn),
+        cgroup.read(files.hard).then(parseBytes),
       ])
       if (!hasKills(events)) {
-        if (used >= limit * NEARLY) await recordLargest(id, cgroup, limit * NEARLY)
+        if (used >= limit * NEAR_LIMIT_RATIO)
+          await recordLargest(id, cgroup, limit * NEAR_LIMIT_RATIO)
         return undefined
       }
       if (cgroups.version === 2) {
@@ -143,7 +144,7 @@ export function memoryIsolator({
   }
 }
 
-const hasKills = (events: string): boolean => (keyed(events, 'oom_kill') ?? 0) > 0
+const hasKills = (events: string): boolean => (keyedValue(events, 'oom_kill') ?? 0) > 0
 
 function exceeded(limit: number, peak: number, details: string): Limitation {
   const requested = Number.isFinite(limit) ? inMb(limit) : 'unlimited'
@@ -154,7 +155,7 @@ function exceeded(limit: number, peak: number, details: string): Limitation {
   }
 }
 
-function bytesIn(text: string): number {
+function parseBytes(text: string): number {
   const bytes = text.trim() === 'max' ? Number.POSITIVE_INFINITY : Number(text)
   // v1 has no word for "no limit": it shows the largest multiple of a page.
   return bytes >= 2 ** 62 ? Number.POSITIVE_INFINITY : bytes

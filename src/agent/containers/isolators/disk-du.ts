@@ -11,7 +11,7 @@ import type { MeasureDisk } from '../../machine/disk/sandbox-sizes.ts'
 import type { Limitation } from '../spec/usage.ts'
 import type { Isolator } from './isolator.ts'
 import { JOINED } from '../spec/processes.ts'
-import { Rounds } from './rounds.ts'
+import { PeriodicCheck } from './periodic-check.ts'
 
 export interface DiskIsolatorOptions {
   readonly measure: MeasureDisk
@@ -39,20 +39,20 @@ interface Measured {
 }
 
 /** How many sandboxes one du measures. */
-const AT_ONCE = 500
+const BATCH_SIZE = 500
 const MB = 2 ** 20
 
 export function diskIsolator(options: DiskIsolatorOptions): Isolator {
   const { measure, enforces, intervalMs, clock, log } = options
   const watched = new Map<string, Watched>()
 
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     const volumes = [...watched.values()].flatMap(one => one.volumes)
     const sandboxes = [...watched.values()].map(({ sandbox }) => sandbox)
     const directories = [...new Set([...sandboxes, ...volumes.map(({ path }) => path)])]
-    for (let at = 0; at < directories.length; at += AT_ONCE) {
+    for (let at = 0; at < directories.length; at += BATCH_SIZE) {
       try {
-        const sizes = await measure(directories.slice(at, at + AT_ONCE))
+        const sizes = await measure(directories.slice(at, at + BATCH_SIZE))
         for (const one of watched.values()) one.ownBytes = sizes.get(one.sandbox) ?? one.ownBytes
         for (const volume of volumes) volume.usedBytes = sizes.get(volume.path) ?? volume.usedBytes
       } catch (error) {
@@ -61,14 +61,14 @@ export function diskIsolator(options: DiskIsolatorOptions): Isolator {
     }
     for (const one of watched.values()) one.usedBytes = one.ownBytes
     for (const [id, { ownBytes = 0 }] of watched) {
-      for (const host of hostsOf(id)) {
+      for (const host of ancestorsOf(id)) {
         const one = watched.get(host)
         if (one) one.usedBytes = (one.usedBytes ?? 0) + ownBytes
       }
     }
   }
 
-  const rounds = new Rounds(clock, intervalMs, look, () => watched.size > 0)
+  const periodic = new PeriodicCheck(clock, intervalMs, check, () => watched.size > 0)
   const quotaOf = ({ diskMb = 0 }: { readonly diskMb?: number }): number => diskMb * MB
   return {
     name: 'disk/du',
@@ -86,7 +86,7 @@ export function diskIsolator(options: DiskIsolatorOptions): Isolator {
           usedBytes: 0,
         })),
       })
-      rounds.begin()
+      periodic.begin()
     },
     update: (containerId, resources) => {
       const one = watched.get(containerId)
@@ -112,7 +112,7 @@ export function diskIsolator(options: DiskIsolatorOptions): Isolator {
 }
 
 /** The ids of a nested container's ancestors, which are prefixes of its own id. */
-function* hostsOf(containerId: string): IterableIterator<string> {
+function* ancestorsOf(containerId: string): IterableIterator<string> {
   for (
     let at = containerId.lastIndexOf(JOINED);
     at > 0;

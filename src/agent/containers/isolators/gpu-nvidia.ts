@@ -17,41 +17,42 @@ const entryOf = (device: string): string => `${device} rw`
 
 export function gpuIsolator({ lists, gpus, control }: GpuIsolatorOptions): Isolator {
   /** The GPUs that each container has, by container id. */
-  const taken = new Map<string, readonly string[]>()
+  const allocated = new Map<string, readonly string[]>()
 
-  const give = async (containerId: string, wanted: number): Promise<void> => {
-    const has = taken.get(containerId) ?? []
-    if (wanted === has.length) return
-    const others = new Set([...taken.values()].flat())
+  const allocate = async (containerId: string, requested: number): Promise<void> => {
+    const has = allocated.get(containerId) ?? []
+    if (requested === has.length) return
+    const others = new Set([...allocated.values()].flat())
     const free = gpus.filter(gpu => !others.has(gpu))
-    const more = free.slice(0, Math.max(0, wanted - has.length))
-    if (has.length + more.length < wanted) {
+    const more = free.slice(0, Math.max(0, requested - has.length))
+    if (has.length + more.length < requested) {
       throw new UserError(
         'unavailable',
-        `the container requests ${wanted} GPUs, but only ${has.length + free.length} are free`,
+        `the container requests ${requested} GPUs, but only ${has.length + free.length} are free`,
       )
     }
     const opened = has.length === 0 ? [...control, ...more] : more
     // Concurrent launches must get neither the new GPUs, nor the old ones before they are denied.
-    taken.set(containerId, [...has, ...more])
-    await lists.change(containerId, opened.map(entryOf), has.slice(wanted).map(entryOf))
-    if (taken.has(containerId)) taken.set(containerId, [...has.slice(0, wanted), ...more])
+    allocated.set(containerId, [...has, ...more])
+    await lists.change(containerId, opened.map(entryOf), has.slice(requested).map(entryOf))
+    if (allocated.has(containerId))
+      allocated.set(containerId, [...has.slice(0, requested), ...more])
   }
 
   return {
     name: 'gpu/nvidia',
     controllers: lists.controllers,
-    prepare: ({ containerId, resources }) => give(containerId, resources.gpus ?? 0),
+    prepare: ({ containerId, resources }) => allocate(containerId, resources.gpus ?? 0),
     // The kernel remembers which GPUs the container was given.
     replan: async ({ containerId, resources }) => {
       if (!resources.gpus) return
       const allowed = await lists.allowed(containerId)
-      taken.set(
+      allocated.set(
         containerId,
         gpus.filter(gpu => allowed.includes(entryOf(gpu))),
       )
     },
-    update: (containerId, { gpus: wanted = 0 }) => give(containerId, wanted),
-    cleanup: containerId => void taken.delete(containerId),
+    update: (containerId, { gpus: requested = 0 }) => allocate(containerId, requested),
+    cleanup: containerId => void allocated.delete(containerId),
   }
 }

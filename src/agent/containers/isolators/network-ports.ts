@@ -10,7 +10,7 @@ import { containsRanges, NO_RANGES, normalise, type Ranges } from '../../../reso
 import type { SocketTable } from '../../machine/processes/sockets.ts'
 import type { Limitation } from '../spec/usage.ts'
 import type { Isolator } from './isolator.ts'
-import { Rounds } from './rounds.ts'
+import { PeriodicCheck } from './periodic-check.ts'
 
 export interface PortsIsolatorOptions {
   readonly sockets: SocketTable
@@ -35,18 +35,18 @@ export function portsIsolator(options: PortsIsolatorOptions): Isolator {
   /** The container of each socket that has been seen, by inode; undefined: the socket belongs to no container. */
   let known = new Map<string, string | undefined>()
 
-  const owners = async (wanted: ReadonlySet<string>): Promise<Map<string, string>> => {
+  const owners = async (requested: ReadonlySet<string>): Promise<Map<string, string>> => {
     const found = new Map<string, string>()
     for (const containerId of allowed.keys()) {
       for (const pid of await members(containerId)) {
         for (const inode of await sockets.of(pid))
-          if (wanted.has(inode)) found.set(inode, containerId)
+          if (requested.has(inode)) found.set(inode, containerId)
       }
     }
     return found
   }
 
-  const judge = (containerId: string, ports: readonly number[]): void => {
+  const reportViolation = (containerId: string, ports: readonly number[]): void => {
     const list = [...ports].toSorted((a, b) => a - b).join(', ')
     const message = `Container is listening on unallocated port(s): ${list}`
     if (!enforces) return log.warn({ container_id: containerId }, message)
@@ -58,7 +58,7 @@ export function portsIsolator(options: PortsIsolatorOptions): Isolator {
     })
   }
 
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     try {
       const listening = await sockets.listening()
       const fresh = new Set([...listening.keys()].filter(inode => !known.has(inode)))
@@ -73,18 +73,18 @@ export function portsIsolator(options: PortsIsolatorOptions): Isolator {
         if (!ports || includes(ports, port) || (checked && !includes(checked, port))) continue
         unallocated.set(containerId!, [...(unallocated.get(containerId!) ?? []), port])
       }
-      for (const [containerId, ports] of unallocated) judge(containerId, ports)
+      for (const [containerId, ports] of unallocated) reportViolation(containerId, ports)
     } catch (error) {
       log.warn({ error: messageOf(error) }, 'failed to check the ports of containers')
     }
   }
 
-  const rounds = new Rounds(clock, intervalMs, look, () => allowed.size > 0)
+  const periodic = new PeriodicCheck(clock, intervalMs, check, () => allowed.size > 0)
   return {
     name: 'network/ports',
     prepare: ({ containerId, resources }) => {
       allowed.set(containerId, resources.ports ?? NO_RANGES)
-      rounds.begin()
+      periodic.begin()
     },
     update: (containerId, { ports = NO_RANGES }) => {
       if (allowed.has(containerId)) allowed.set(containerId, ports)

@@ -72,14 +72,14 @@ export function capabilitiesIsolator(options: CapabilitiesOptions): Isolator {
     },
     prepare: ({ info }, plan) => {
       const linux = info?.linux_info
-      const asked = (linux?.effective_capabilities ?? linux?.capability_info)?.capabilities
-      const effectively = asked ?? effective
-      const bound = linux?.bounding_capabilities?.capabilities ?? asked ?? bounding ?? effective
+      const requested = (linux?.effective_capabilities ?? linux?.capability_info)?.capabilities
+      const effectively = requested ?? effective
+      const bound = linux?.bounding_capabilities?.capabilities ?? requested ?? bounding ?? effective
       if (!effectively && !bound) return
       const allowed = new Set(bounding ?? own())
       requireWithin(effectively ?? [], allowed, 'the agent does not allow it')
       requireWithin(
-        linux?.bounding_capabilities?.capabilities ?? asked ?? [],
+        linux?.bounding_capabilities?.capabilities ?? requested ?? [],
         allowed,
         'the agent does not allow it',
       )
@@ -91,9 +91,9 @@ export function capabilitiesIsolator(options: CapabilitiesOptions): Isolator {
         "it is not in the container's bounding capabilities",
       )
       usePrivileges(plan, setpriv, [
-        `--bounding-set=${listed(within)}`,
-        `--inh-caps=${listed(effectively ?? within)}`,
-        `--ambient-caps=${listed(effectively ?? within)}`,
+        `--bounding-set=${capabilityList(within)}`,
+        `--inh-caps=${capabilityList(effectively ?? within)}`,
+        `--ambient-caps=${capabilityList(effectively ?? within)}`,
       ])
     },
   }
@@ -121,7 +121,7 @@ function usePrivileges(plan: LaunchPlan, setpriv: string, args: readonly string[
 }
 
 /** A capability list for setpriv(1): it removes all capabilities, then adds `names`. */
-function listed(names: readonly string[]): string {
+function capabilityList(names: readonly string[]): string {
   return ['-all', ...names.map(name => `+${name.toLowerCase()}`)].join(',')
 }
 

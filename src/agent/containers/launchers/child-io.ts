@@ -5,14 +5,14 @@ import { constants, openSync, readFileSync } from 'node:fs'
 import { Socket } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 import type { Input, Output, Outputs, WindowSize } from '../spec/program-io.ts'
-import { sizeWords } from './terminal.ts'
+import { sizeArguments } from './terminal.ts'
 
 const { O_NONBLOCK, O_WRONLY } = constants
 /** A terminal in its usual mode takes this character for the end of input. */
 const END_OF_TRANSMISSION = Uint8Array.of(4)
 const DEVICE = /^\/dev\/pts\/\d+$/
 const LIMIT_MS = 5_000
-const [MAX_LOOKS, POLL_MS] = [40, 50]
+const [MAX_POLLS, POLL_MS] = [40, 50]
 
 /** A terminal whose size can be changed. */
 export interface Resizable {
@@ -70,7 +70,7 @@ function resizer(terminal: Resizable | undefined): Input['resize'] {
     if (!DEVICE.test(device)) return
     await new Promise<void>(resolve => {
       // The kernel tells the terminal's foreground process by SIGWINCH.
-      const args = ['-F', device, ...sizeWords(size)]
+      const args = ['-F', device, ...sizeArguments(size)]
       try {
         execFile(stty, args, { timeout: LIMIT_MS }, () => resolve())
       } catch {
@@ -83,7 +83,7 @@ function resizer(terminal: Resizable | undefined): Input['resize'] {
 
 /** Reads the path of a terminal's device. Waits a while if the terminal is still starting, because clients send its size immediately, and only once. */
 async function deviceIn(noted: string): Promise<string> {
-  for (let looks = 0; looks < MAX_LOOKS; looks++) {
+  for (let polls = 0; polls < MAX_POLLS; polls++) {
     try {
       const device = readFileSync(noted, 'utf8').trim()
       if (device !== '') return device

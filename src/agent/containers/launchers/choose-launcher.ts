@@ -4,8 +4,13 @@ import { messageOf } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/log.ts'
 import { kindOfPath } from '../../machine/disk/machine-paths.ts'
 import { cgroupsPath, containersDir } from '../../machine/disk/paths.ts'
-import { lives } from '../../machine/processes/adopted-processes.ts'
-import { readPid, recordedContainers, survivalOf, textOf } from '../guard/container-records.ts'
+import { isRunningProcess } from '../../machine/processes/adopted-processes.ts'
+import {
+  readPid,
+  recordedContainers,
+  survivalToken,
+  readRecord,
+} from '../guard/container-records.ts'
 import { type Isolation, type LauncherName, whyNotUnder } from '../spec/isolation.ts'
 import { whyNoCgroups } from './linux/cgroup-tree.ts'
 import { linuxPrograms } from './linux/programs.ts'
@@ -54,10 +59,10 @@ function whyPosix({ hierarchy, runtimeDir, token }: LauncherChoice): string | un
 function isAnyWithoutCgroups(runtimeDir: string, token: string): boolean {
   if (kindOfPath(containersDir(runtimeDir)) !== 'directory') return false
   return recordedContainers(runtimeDir).some(id => {
-    if (survivalOf(runtimeDir, id) !== token) return false
+    if (survivalToken(runtimeDir, id) !== token) return false
     // The linux launcher records the cgroups before there is a process.
     const process = readPid(runtimeDir, id)
-    if (!process || textOf(cgroupsPath(runtimeDir, id)) !== undefined) return false
-    return lives(process.pid, process.start)
+    if (!process || readRecord(cgroupsPath(runtimeDir, id)) !== undefined) return false
+    return isRunningProcess(process.pid, process.start)
   })
 }

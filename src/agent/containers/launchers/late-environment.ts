@@ -13,15 +13,15 @@ const PLAIN = /^[A-Za-z_]\w*$/
  * Variables that can make the system's loader, the C library or a shell run something else, or behave differently. A bash function in
  * the environment may have the name of any command; LANGUAGE may lead to a file of formats for printf(3).
  */
-const MEDDLING =
+const UNSAFE_VARIABLES =
   /^(LD_.*|GLIBC_TUNABLES|GCONV_PATH|LOCPATH|NLSPATH|MALLOC_.*|LANG|LANGUAGE|LC_.*|OUTPUT_CHARSET|TZ|TZDIR|LIB(MOUNT|BLKID)_.*|BLKID_.*|BASH.*|SHELLOPTS|PS4|ENV|CDPATH|SHELL|POSIXLY_CORRECT)$/
 
 /** Variables that dash, bash, busybox or mksh set themselves, whatever they were given. */
-const OF_SHELLS =
+const SHELL_VARIABLES =
   /^(_|IFS|PPID|(OLD)?PWD|SHLVL|OPT(IND|ARG|ERR)|LINENO|S?RANDOM|SECONDS|EPOCH(REALTIME|SECONDS)|HIST(CMD|SIZE|FILE)|COMP_WORDBREAKS|COLUMNS|LINES|TMOUT|PS[123]|PIPESTATUS|PGRP|PATHSEP|USER_ID|KSH.*)$/
 
 /** Variables of the launchers' own scripts: a shell passes on an inherited variable with the value that the script gave it. */
-const OF_SCRIPTS =
+const SCRIPT_VARIABLES =
   /^(status|start|lease|adj|groups|mounts|at|rest|part|new|name|pid|MESOS_LATE_.*)$/
 
 const ENV = '/usr/bin/env'
@@ -51,7 +51,10 @@ export function splitEnvironment(
 }
 
 const isLate = (name: string): boolean =>
-  !PLAIN.test(name) || MEDDLING.test(name) || OF_SHELLS.test(name) || OF_SCRIPTS.test(name)
+  !PLAIN.test(name) ||
+  UNSAFE_VARIABLES.test(name) ||
+  SHELL_VARIABLES.test(name) ||
+  SCRIPT_VARIABLES.test(name)
 
 let splitting: boolean | undefined
 

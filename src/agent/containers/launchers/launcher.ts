@@ -1,7 +1,7 @@
 // A launcher starts and kills the processes of containers. There are two: posix/posix-launcher.ts and linux/linux-launcher.ts.
 
 import { exitedWith } from '../../machine/processes/wait-status.ts'
-import { NEVER_STARTED_STATUS, type RecordedEnd } from '../guard/recorded-end.ts'
+import { NEVER_STARTED_STATUS, type RecordedExit } from '../guard/recorded-exit.ts'
 import type { LaunchPlan } from '../spec/launch-plan.ts'
 import type { Mount } from '../spec/mount.ts'
 import type { JoinedProcess, KillSignal, LaunchedProcess, LaunchSpec } from '../spec/processes.ts'
@@ -59,7 +59,7 @@ export interface Entrance {
  * A process whose exit is known when `ending` resolves. If the program never started, the exit
  * status is 125.
  */
-export function processWithEnd(pid: number, ending: Promise<RecordedEnd>): LaunchedProcess {
+export function processWithExit(pid: number, ending: Promise<RecordedExit>): LaunchedProcess {
   let whyNeverRan: string | undefined
   const exited = ending.then(end => {
     if ('waitStatus' in end) return end.waitStatus

@@ -13,7 +13,7 @@ export const secretsStdio = (secrets: readonly Secret[]): ('ignore' | 'pipe')[] 
   secrets.length === 0 ? [] : ['ignore', 'ignore', 'ignore', 'pipe']
 
 /** Sends all secrets in a row. The init knows the length of each, and fails if one is incomplete. */
-export function giveSecrets(child: ChildProcess, secrets: readonly Secret[]): void {
+export function sendSecrets(child: ChildProcess, secrets: readonly Secret[]): void {
   if (secrets.length === 0) return
   const socket = (child.stdio as readonly unknown[])[SECRETS_FD] as Writable
   // An init that has given up closes the socket without reading.

@@ -4,10 +4,10 @@
 export const UNSET = 'unset PWD OLDPWD SHLVL'
 
 /** Replaces the shell by the program in its arguments, which gets no variables that the shell itself has made. */
-export const BECOME = `${UNSET}; exec "$@"`
+export const EXEC_PROGRAM = `${UNSET}; exec "$@"`
 
 /**
  * Makes a shell print a message when a signal kills its child. The message distinguishes a signal from an exit status
  * (guard/recorded-end.ts). A bash that was started as `sh -c` prints no message while it is in POSIX mode.
  */
-export const TELLS_SIGNALS = '[ -z "$BASH_VERSION" ] || set +o posix\n'
+export const REPORT_SIGNALS = '[ -z "$BASH_VERSION" ] || set +o posix\n'

@@ -9,7 +9,7 @@ import { inputPath, terminalPath } from '../../machine/disk/paths.ts'
 import { atUsualPriority } from '../../machine/processes/own-process.ts'
 import { readStat } from '../../machine/processes/process-table.ts'
 import { spawnPiped } from '../../machine/processes/spawn-piped.ts'
-import { outside } from '../../machine/processes/way-out.ts'
+import { outsideService } from '../../machine/processes/systemd-escape.ts'
 import type { AgentGuard } from '../guard/agent-guard.ts'
 import type { ContainerLogger } from '../logger/container-logger.ts'
 import type { LaunchPlan } from '../spec/launch-plan.ts'
@@ -17,7 +17,7 @@ import type { LaunchSpec } from '../spec/processes.ts'
 import type { Input } from '../spec/program-io.ts'
 import { ChildOutputs, inputOf, inputThrough, type Resizable } from './child-io.ts'
 import type { StartedProcess } from './launcher.ts'
-import { giveSecrets, secretsStdio } from './secrets-socket.ts'
+import { sendSecrets, secretsStdio } from './secrets-socket.ts'
 import { inTerminal, terminalPrograms } from './terminal.ts'
 
 const run = promisify(execFile)
@@ -79,7 +79,7 @@ export class Spawner {
             noted: terminalPath(this.#guard.runtimeDir, spec.containerId),
           })
         : command
-      const [program, ...args] = outside(this.#guard.doors, first)
+      const [program, ...args] = outsideService(this.#guard.joinFiles, first)
       // `detached`: a session of its own, so that a Ctrl-C in the agent's terminal does not end tasks.
       const child = atUsualPriority(() =>
         spawnPiped(program, args, { cwd: spec.cwd, env, stdio, detached: true }),
@@ -89,7 +89,7 @@ export class Spawner {
         const [error] = (await once(child, 'error')) as [Error]
         throw error
       }
-      giveSecrets(child, plan.secrets)
+      sendSecrets(child, plan.secrets)
       const exited = new Promise<Exit>(resolve => {
         child.once('exit', (code, signal) => resolve({ code, signal }))
       })

@@ -47,7 +47,7 @@ export function inTerminal(
   const start = [
     `name=$(${tty}) && printf '%s\\n' "$name" >${shellQuote(noted)} || exit 125`,
     // Turns echo on: script(1) leaves it off if its own input is not a terminal.
-    `${stty} ${sizeWords(size).join(' ')} echo`,
+    `${stty} ${sizeArguments(size).join(' ')} echo`,
     ...(uid === undefined ? [] : [`${chown} ${uid} "$name"`]),
     `unset name`,
     `exec ${argv.map(shellQuote).join(' ')}`,
@@ -57,6 +57,6 @@ export function inTerminal(
 }
 
 /** Arguments of stty(1) that set a size. */
-export function sizeWords({ rows, columns }: WindowSize): string[] {
+export function sizeArguments({ rows, columns }: WindowSize): string[] {
   return ['rows', String(rows), 'cols', String(columns)]
 }

@@ -7,8 +7,8 @@ import { promisify } from 'node:util'
 
 const run = promisify(execFile)
 
-const STOCK = 64
-const LOW = 16
+const POOL_SIZE = 64
+const REFILL_BELOW = 16
 /**
  * The directories keep others from opening a FIFO by its name. A container may reopen its own as
  * /dev/stdout, also after it has switched to another user.
@@ -17,7 +17,7 @@ const MODE = '0666'
 
 export class Fifos {
   readonly #directory: string
-  readonly #stock: string[] = []
+  readonly #pool: string[] = []
   #made = 0
   #making: Promise<void> | undefined
 
@@ -30,10 +30,10 @@ export class Fifos {
   /** Creates a FIFO at each of these paths. */
   async put(paths: readonly string[]): Promise<void> {
     // A cleaner of old files may have removed FIFOs.
-    while (this.#stock.slice(-paths.length).some(path => !existsSync(path))) this.#stock.pop()
-    while (this.#stock.length < paths.length) await this.#make()
-    for (const path of paths) renameSync(this.#stock.pop()!, path)
-    if (this.#stock.length < LOW) this.#make().catch(() => {})
+    while (this.#pool.slice(-paths.length).some(path => !existsSync(path))) this.#pool.pop()
+    while (this.#pool.length < paths.length) await this.#make()
+    for (const path of paths) renameSync(this.#pool.pop()!, path)
+    if (this.#pool.length < REFILL_BELOW) this.#make().catch(() => {})
   }
 
   remove(): void {
@@ -53,15 +53,15 @@ export class Fifos {
 
   async #fill(): Promise<void> {
     this.#makeDirectory()
-    const paths = Array.from({ length: STOCK }, () => `${this.#directory}/${this.#made++}`)
+    const paths = Array.from({ length: POOL_SIZE }, () => `${this.#directory}/${this.#made++}`)
     await run('mkfifo', ['-m', MODE, '--', ...paths])
-    this.#stock.push(...paths)
+    this.#pool.push(...paths)
   }
 }
 
 /** Removes the FIFO pools of log writers that have exited. */
-export function removeStocks(directory: string, isStock: (name: string) => boolean): void {
+export function removePools(directory: string, isPool: (name: string) => boolean): void {
   for (const name of readdirSync(directory)) {
-    if (isStock(name)) rmSync(`${directory}/${name}`, { recursive: true, force: true })
+    if (isPool(name)) rmSync(`${directory}/${name}`, { recursive: true, force: true })
   }
 }

@@ -13,16 +13,16 @@
 
 import { mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
 import { messageOf } from '../../../base/errors.ts'
-import { lives } from '../../machine/processes/adopted-processes.ts'
+import { isRunningProcess } from '../../machine/processes/adopted-processes.ts'
 import { readStat } from '../../machine/processes/process-table.ts'
-import { textOf } from '../guard/container-records.ts'
+import { readRecord } from '../guard/container-records.ts'
 import { jsonLine, lineReader } from '../../machine/processes/json-lines.ts'
-import { Fifos, removeStocks } from './fifos.ts'
-import { type Known, openDestination, Pipes } from './pipes.ts'
+import { Fifos, removePools } from './fifos.ts'
+import { type DirectoryId, openDestination, Pipes } from './pipes.ts'
 import { Destination, parseLine, pipeDir, pipesDir, type Report, Request } from './protocol.ts'
 
 const RETRY_MS = 5
-const MAX_ENDING_MS = 5_000
+const EXIT_TIMEOUT_MS = 5_000
 const OWNER_ONLY = 0o600
 const OWNERS_DIRECTORY = 0o700
 
@@ -51,8 +51,8 @@ class LogWriter {
 
   async takeOver(): Promise<void> {
     for (const id of readdirSync(pipesDir(this.#directory))) this.#adopt(id)
-    await this.#endWriterBefore()
-    removeStocks(this.#directory, name => name.startsWith('stock.'))
+    await this.#stopPreviousWriter()
+    removePools(this.#directory, name => name.startsWith('stock.'))
     mkdirSync(pipesDir(this.#directory), { recursive: true, mode: OWNERS_DIRECTORY })
     writeFileSync(this.#record, `${process.pid} ${readStat(process.pid)?.start ?? ''}`)
     this.#fifos = new Fifos(`${this.#directory}/stock.${process.pid}`)
@@ -65,7 +65,7 @@ class LogWriter {
       this.#hasAgent = false
       // The agent has gone. The containers that it was about to start run already, or never will.
       for (const pipes of this.#pipes.values()) pipes.start()
-      this.#endIfDone()
+      this.#exitIfDone()
     })
   }
 
@@ -98,7 +98,7 @@ class LogWriter {
         this.#pipes.delete(id)
         this.#remove(id)
         report({ ended: id })
-        this.#endIfDone()
+        this.#exitIfDone()
       },
     })
     this.#pipes.set(id, pipes)
@@ -119,7 +119,7 @@ class LogWriter {
     }
     this.#opening--
     if (!this.#hasAgent) this.#pipes.get(id)?.start()
-    this.#endIfDone()
+    this.#exitIfDone()
   }
 
   async #open(destination: Destination): Promise<void> {
@@ -139,10 +139,10 @@ class LogWriter {
     rmSync(pipeDir(this.#directory, id), { recursive: true, force: true })
   }
 
-  async #endWriterBefore(): Promise<void> {
-    const [pid = '', start = ''] = textOf(this.#record)?.split(' ') ?? []
-    const isThere = (): boolean => start !== '' && lives(Number(pid), start)
-    for (let waitedMs = 0; isThere() && waitedMs < MAX_ENDING_MS; waitedMs += RETRY_MS) {
+  async #stopPreviousWriter(): Promise<void> {
+    const [pid = '', start = ''] = readRecord(this.#record)?.split(' ') ?? []
+    const isThere = (): boolean => start !== '' && isRunningProcess(Number(pid), start)
+    for (let waitedMs = 0; isThere() && waitedMs < EXIT_TIMEOUT_MS; waitedMs += RETRY_MS) {
       try {
         if (waitedMs === 0) process.kill(Number(pid), 'SIGTERM')
       } catch {
@@ -153,7 +153,7 @@ class LogWriter {
     if (isThere()) process.kill(Number(pid), 'SIGKILL')
   }
 
-  #endIfDone(): void {
+  #exitIfDone(): void {
     if (this.#hasAgent || this.#opening > 0 || this.#pipes.size > 0) return
     this.#fifos?.remove()
     rmSync(this.#record, { force: true })
@@ -168,7 +168,7 @@ class LogWriter {
   }
 }
 
-const recordOf = (destination: Destination, { dev, ino }: Known): string =>
+const recordOf = (destination: Destination, { dev, ino }: DirectoryId): string =>
   `${JSON.stringify(destination)}\n${dev} ${ino}\n`
 
 function report(report: Report): void {

@@ -9,7 +9,7 @@ import type { Logger } from '../../../base/log.ts'
 import type { Account } from '../../machine/accounts.ts'
 import { type Helper, startHelper } from '../../machine/processes/helper-program.ts'
 import { jsonLine, lineReader } from '../../machine/processes/json-lines.ts'
-import { closeDoors } from '../../machine/processes/way-out.ts'
+import { removeEscapeCgroups } from '../../machine/processes/systemd-escape.ts'
 import { makeDirectories } from '../../machine/disk/make-directories.ts'
 import type { LaunchSpec } from '../spec/processes.ts'
 import type { ContainerLogger, Outputs } from './container-logger.ts'
@@ -17,11 +17,11 @@ import { Destination, logsDir, parseLine, pipeDir, Report, type Request } from '
 import { type Rotations, rotationsOf } from './rotation.ts'
 
 /** A log writer that takes longer to respond hangs, or has nowhere to write to. */
-const ANSWER_MS = 30_000
+const RESPONSE_TIMEOUT_MS = 30_000
 /** The end of a container is reported after this time, even if its last lines are not written yet. */
-const ENDING_MS = 2_000
-const MIN_LIFE_MS = 1_000
-const LEAVING_MS = 500
+const FLUSH_TIMEOUT_MS = 2_000
+const MIN_UPTIME_MS = 1_000
+const EXIT_TIMEOUT_MS = 500
 
 export interface LogrotateLoggerOptions {
   readonly runtimeDir: string
@@ -30,7 +30,7 @@ export interface LogrotateLoggerOptions {
   /** Prefix of the environment variables by which a container chooses its own rotation; absent: it cannot. */
   readonly prefix?: string
   /** Files through which the log writer leaves the agent's systemd service, as in `AgentGuardOptions`. */
-  readonly doors?: readonly string[]
+  readonly joinFiles?: readonly string[]
   readonly log: Logger
 }
 
@@ -81,7 +81,7 @@ export class LogrotateLogger implements ContainerLogger {
     const of = prefix === undefined ? rotations : rotationsOf(rotations, prefix, loggedAs)
     await this.#ready
     const { uid, gid } = owner ?? {}
-    await this.#ask({
+    await this.#request({
       open: { id, directory, ...of, ...(uid !== undefined && { owner: { uid, gid: gid! } }) },
     })
     this.#containers.add(id)
@@ -89,7 +89,7 @@ export class LogrotateLogger implements ContainerLogger {
     const files: number[] = []
     const close = (): void => {
       for (const file of files) closeSync(file)
-      this.#tell({ start: id })
+      this.#send({ start: id })
     }
     try {
       for (const path of [stdoutPath, spec.stderrPath]) {
@@ -108,7 +108,7 @@ export class LogrotateLogger implements ContainerLogger {
     let timer: NodeJS.Timeout | undefined
     await new Promise<void>(resolve => {
       this.#ending.set(containerId, resolve)
-      timer = setTimeout(resolve, ENDING_MS)
+      timer = setTimeout(resolve, FLUSH_TIMEOUT_MS)
     })
     clearTimeout(timer)
     this.#ending.delete(containerId)
@@ -145,11 +145,11 @@ export class LogrotateLogger implements ContainerLogger {
     let timer: NodeJS.Timeout | undefined
     await new Promise<void>(resolve => {
       writer.once('exit', () => resolve())
-      timer = setTimeout(resolve, LEAVING_MS)
+      timer = setTimeout(resolve, EXIT_TIMEOUT_MS)
       writer.stdin.end()
     })
     clearTimeout(timer)
-    closeDoors(this.#o.doors ?? [])
+    removeEscapeCgroups(this.#o.joinFiles ?? [])
   }
 
   #start(): void {
@@ -157,7 +157,7 @@ export class LogrotateLogger implements ContainerLogger {
     const startedAtMs = performance.now()
     this.#ready = new Promise((resolve, reject) => {
       const late = new UserError('unavailable', 'The log writer did not respond in time.')
-      const timer = setTimeout(() => reject(late), ANSWER_MS)
+      const timer = setTimeout(() => reject(late), RESPONSE_TIMEOUT_MS)
       const ready = (): void => {
         clearTimeout(timer)
         resolve()
@@ -171,11 +171,14 @@ export class LogrotateLogger implements ContainerLogger {
         if (this.#isClosed) return
         log.error({ why }, 'the log writer exited; restarting it')
         const livedMs = performance.now() - startedAtMs
-        setTimeout(() => this.#isClosed || this.#start(), livedMs < MIN_LIFE_MS ? MIN_LIFE_MS : 0)
+        setTimeout(
+          () => this.#isClosed || this.#start(),
+          livedMs < MIN_UPTIME_MS ? MIN_UPTIME_MS : 0,
+        )
       }
       let writer: Helper
       try {
-        writer = startHelper('container-log-writer', this.#o.doors ?? [], this.#directory)
+        writer = startHelper('container-log-writer', this.#o.joinFiles ?? [], this.#directory)
       } catch (error) {
         return ended(messageOf(error))
       }
@@ -186,7 +189,7 @@ export class LogrotateLogger implements ContainerLogger {
         'data',
         lineReader(line => {
           const report = parseLine(Report, line)
-          if (report) this.#heard(report, ready)
+          if (report) this.#handleReport(report, ready)
         }),
       )
     })
@@ -194,7 +197,7 @@ export class LogrotateLogger implements ContainerLogger {
     this.#ready.catch(() => {})
   }
 
-  #heard(report: Report, ready: () => void): void {
+  #handleReport(report: Report, ready: () => void): void {
     if ('ready' in report) {
       this.#containers.clear()
       for (const id of report.ready) this.#containers.add(id)
@@ -212,7 +215,7 @@ export class LogrotateLogger implements ContainerLogger {
     } else this.#o.log.warn({ container_id: report.of }, report.warning)
   }
 
-  async #ask(request: Extract<Request, { open: unknown }>): Promise<void> {
+  async #request(request: Extract<Request, { open: unknown }>): Promise<void> {
     const { id } = request.open
     // The log writer does not respond a request that it cannot parse.
     if (!v.is(Destination, request.open)) {
@@ -226,10 +229,10 @@ export class LogrotateLogger implements ContainerLogger {
       this.#opening.set(id, { resolve, reject })
       timer = setTimeout(
         () => reject(new UserError('unavailable', 'The log writer did not respond in time.')),
-        ANSWER_MS,
+        RESPONSE_TIMEOUT_MS,
       )
     })
-    this.#tell(request)
+    this.#send(request)
     try {
       await answered
     } finally {
@@ -238,7 +241,7 @@ export class LogrotateLogger implements ContainerLogger {
     }
   }
 
-  #tell(request: Request): void {
+  #send(request: Request): void {
     this.#writer?.stdin.write(jsonLine(request))
   }
 }

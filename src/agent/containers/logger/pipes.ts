@@ -14,7 +14,7 @@ const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants
 const STREAMS = ['stdout', 'stderr'] as const
 
 /** Identifies a directory after a restart of the log writer. */
-export interface Known {
+export interface DirectoryId {
   readonly dev: number
   readonly ino: number
 }
@@ -22,8 +22,8 @@ export interface Known {
 /** Opens the directory of the output files. It must not be a link, and has to be the `known` directory if that is given. */
 export function openDestination(
   path: string,
-  known?: Known,
-): { readonly directory: number; readonly known: Known } {
+  known?: DirectoryId,
+): { readonly directory: number; readonly known: DirectoryId } {
   const directory = openSync(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW)
   const { dev, ino } = fstatSync(directory)
   if (known && (known.dev !== dev || known.ino !== ino)) {

@@ -12,7 +12,7 @@ export interface LoggerStart {
   /** Token of this work directory's agents. */
   readonly token: string
   /** As in `LogrotateLoggerOptions`. */
-  readonly doors?: readonly string[]
+  readonly joinFiles?: readonly string[]
   readonly log: Logger
 }
 

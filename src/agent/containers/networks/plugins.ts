@@ -4,7 +4,7 @@
 // its standard input, never in its environment or its name.
 
 import { UserError } from '../../../base/errors.ts'
-import { type Asked, BoundedPrograms } from '../../machine/processes/bounded-programs.ts'
+import { type CommandRequest, BoundedPrograms } from '../../machine/processes/bounded-programs.ts'
 import { isExecutable } from '../../machine/executable.ts'
 
 /** How many plugins run concurrently. More would mostly wait for the locks of iptables and of the address pool. */
@@ -19,8 +19,8 @@ export interface PluginOutput {
   readonly stderr: string
 }
 
-export interface Run extends Omit<Asked, 'env'> {
-  readonly env?: Asked['env']
+export interface Run extends Omit<CommandRequest, 'env'> {
+  readonly env?: CommandRequest['env']
 }
 
 /** `path` is the PATH in which plugins look for programs such as iptables. */

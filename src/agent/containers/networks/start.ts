@@ -5,7 +5,7 @@ import { setTimeout } from 'node:timers/promises'
 import { UserError } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/log.ts'
 import { isWatched } from '../guard/agent-guard.ts'
-import { survivalOf } from '../guard/container-records.ts'
+import { survivalToken } from '../guard/container-records.ts'
 import type { Isolator } from '../isolators/isolator.ts'
 import { findProgram } from '../../machine/programs.ts'
 import { type DefaultContainerFlags, dnsFor } from '../spec/default-container.ts'
@@ -74,6 +74,6 @@ export function startCni({ flags, runtimeDir, workDir, token, path, log }: CniSt
       log.info({ networks: configs.names.join(',') }, 'loaded CNI networks')
     },
     isAgentRunning: other => isWatched(runtimeDir, other),
-    survives: id => survivalOf(runtimeDir, id) !== undefined,
+    survives: id => survivalToken(runtimeDir, id) !== undefined,
   })
 }

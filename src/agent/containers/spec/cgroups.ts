@@ -30,7 +30,7 @@ export interface DeviceLists {
 }
 
 /** The value of a key in a text with lines of the form `key value`; undefined if there is no such line. */
-export function keyed(text: string, key: string): number | undefined {
+export function keyedValue(text: string, key: string): number | undefined {
   for (const line of text.split('\n')) {
     if (line.startsWith(key) && line[key.length] === ' ') return Number(line.slice(key.length + 1))
   }

@@ -5,14 +5,14 @@ import { readFileSync } from 'node:fs'
 /** Paths of all mount points, in the order in which they were mounted. Empty if they are unknown. */
 export function mountPoints(): readonly string[] {
   try {
-    return mountPointsIn(readFileSync('/proc/self/mountinfo', 'utf8'))
+    return parseMountPoints(readFileSync('/proc/self/mountinfo', 'utf8'))
   } catch {
     return []
   }
 }
 
 /** The mount points in the text of `/proc/<pid>/mountinfo`: the fifth word of each line, where spaces are octal escapes. */
-export function mountPointsIn(text: string): string[] {
+export function parseMountPoints(text: string): string[] {
   return text
     .split('\n')
     .map(line => line.split(' ')[4])

@@ -22,12 +22,12 @@ export function measureDisk(du: string, nice: string): MeasureDisk {
         if (output.length < directories.length * MAX_LINE_BYTES) output += bytes.toString()
       })
       child.once('error', reject)
-      child.once('close', () => resolve(sizesIn(output)))
+      child.once('close', () => resolve(parseSizes(output)))
     })
 }
 
 /** Reads du's records, which end in a zero byte: a number of bytes, a tab and a path. */
-export function sizesIn(output: string): Map<string, number> {
+export function parseSizes(output: string): Map<string, number> {
   const sizes = new Map<string, number>()
   for (const line of output.split('\0')) {
     const tab = line.indexOf('\t')

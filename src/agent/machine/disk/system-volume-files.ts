@@ -34,7 +34,7 @@ import {
 const VOLUME_MODE = 0o750
 const SHARED_MODE = 0o755
 /** Others may pass through the directories above volumes, but not list them. */
-const PASSAGE_MODE = 0o711
+const TRAVERSE_MODE = 0o711
 
 export class SystemVolumes implements VolumeFiles {
   readonly #workDir: string
@@ -55,7 +55,7 @@ export class SystemVolumes implements VolumeFiles {
     // The process' umask has removed bits from mkdir's own mode.
     chmodSync(path, volume.shared ? SHARED_MODE : VOLUME_MODE)
     const top = diskRoot(this.#workDir, volume) ?? this.#workDir
-    for (let at = dirname(path); at !== top; at = dirname(at)) chmodSync(at, PASSAGE_MODE)
+    for (let at = dirname(path); at !== top; at = dirname(at)) chmodSync(at, TRAVERSE_MODE)
   }
 
   async remove(volume: Resource): Promise<void> {

@@ -61,7 +61,7 @@ export class Trash {
     while (this.#gathered.length > 0) {
       // If the agent ends meanwhile, the next agent empties the trash.
       if (gatherMs > 0) await new Promise(resolve => setTimeout(resolve, gatherMs).unref())
-      const paths = this.#gathered.splice(0, MAX_AT_ONCE)
+      const paths = this.#gathered.splice(0, MAX_PATHS_PER_RM)
       try {
         // `--one-file-system`: what is mounted inside belongs to somebody else.
         await run(rm, '-rf', '--one-file-system', '--', ...paths)
@@ -73,7 +73,7 @@ export class Trash {
 }
 
 /** How many paths one rm is given, since the length of a command line is limited. */
-const MAX_AT_ONCE = 1_000
+const MAX_PATHS_PER_RM = 1_000
 
 async function isMoved(path: string, aside: string): Promise<boolean> {
   try {

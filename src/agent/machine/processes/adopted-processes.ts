@@ -10,7 +10,7 @@ import { readStat } from './process-table.ts'
 
 const POLL_MS = 200
 /** Polling takes at most this part of the agent's time. */
-const LOOK_SHARE = 0.04
+const POLL_SHARE = 0.04
 /** One process in this many is checked in /proc at each poll. */
 const CLOSE_EVERY = 5
 
@@ -24,14 +24,14 @@ interface Watched {
 export class AdoptedProcesses {
   readonly #watched = new Set<Watched>()
   #timer: NodeJS.Timeout | undefined
-  #looks = 0
+  #polls = 0
 
   /** Resolves when the process has exited, or immediately if it already has. */
   ended(pid: number, start: string): Promise<void> {
     return new Promise(resolve => {
-      if (!lives(pid, start)) return resolve()
+      if (!isRunningProcess(pid, start)) return resolve()
       this.#watched.add({ pid, start, ended: resolve })
-      this.#timer ??= setTimeout(() => this.#look(), POLL_MS)
+      this.#timer ??= setTimeout(() => this.#poll(), POLL_MS)
     })
   }
 
@@ -40,24 +40,24 @@ export class AdoptedProcesses {
     this.#watched.clear()
   }
 
-  #look(): void {
+  #poll(): void {
     const startedAtMs = performance.now()
-    let turn = this.#looks++
+    let turn = this.#polls++
     for (const watched of this.#watched) {
       const { pid, start } = watched
-      if (turn++ % CLOSE_EVERY === 0 ? lives(pid, start) : exists(pid)) continue
+      if (turn++ % CLOSE_EVERY === 0 ? isRunningProcess(pid, start) : exists(pid)) continue
       this.#watched.delete(watched)
       watched.ended()
     }
     this.#timer = undefined
     if (this.#watched.size === 0) return
-    const waitMs = Math.max(POLL_MS, (performance.now() - startedAtMs) / LOOK_SHARE)
-    this.#timer = setTimeout(() => this.#look(), waitMs)
+    const waitMs = Math.max(POLL_MS, (performance.now() - startedAtMs) / POLL_SHARE)
+    this.#timer = setTimeout(() => this.#poll(), waitMs)
   }
 }
 
 /** Whether a process runs. A zombie does not, unless only its first thread has exited. */
-export function lives(pid: number, start: string): boolean {
+export function isRunningProcess(pid: number, start: string): boolean {
   const stat = readStat(pid)
   if (stat?.start !== start) return false
   return stat.state !== 'Z' || hasOtherThreads(pid)

@@ -10,7 +10,7 @@ const MAX_STDERR = 16 * 2 ** 10
 const OUTPUT_MS = 1_000
 
 /** A program to run. */
-export interface Asked {
+export interface CommandRequest {
   readonly argv: readonly [string, ...string[]]
   /** The whole environment. */
   readonly env: Readonly<Record<string, string>>
@@ -21,7 +21,7 @@ export interface Asked {
 }
 
 /** How a program ended, and its output. */
-export interface Answered {
+export interface CommandResult {
   /** Exit status; undefined if the program was killed or not started. */
   readonly code: number | undefined
   readonly stdout: string
@@ -32,23 +32,23 @@ export interface Answered {
 }
 
 export class BoundedPrograms {
-  readonly #most: number
+  readonly #maxConcurrent: number
   readonly #maxStdout: number
   readonly #waiting: (() => void)[] = []
   #running = 0
 
   /** `maxConcurrent`: how many commands run concurrently; others wait. */
-  constructor(most: number, maxStdout: number) {
-    this.#most = most
+  constructor(maxConcurrent: number, maxStdout: number) {
+    this.#maxConcurrent = maxConcurrent
     this.#maxStdout = maxStdout
   }
 
   /** Rejects only if `argv` cannot be a command line, because it is too long or has a NUL. */
-  async run(asked: Asked): Promise<Answered> {
-    if (this.#running >= this.#most) await new Promise<void>(go => this.#waiting.push(go))
+  async run(request: CommandRequest): Promise<CommandResult> {
+    if (this.#running >= this.#maxConcurrent) await new Promise<void>(go => this.#waiting.push(go))
     else this.#running++
     try {
-      return await this.runBeside(asked)
+      return await this.runBeside(request)
     } finally {
       const next = this.#waiting.shift()
       if (next) next()
@@ -57,7 +57,7 @@ export class BoundedPrograms {
   }
 
   /** As `run`, but exempt from the concurrency limit. */
-  runBeside({ argv, env, input, stop, timeoutMs }: Asked): Promise<Answered> {
+  runBeside({ argv, env, input, stop, timeoutMs }: CommandRequest): Promise<CommandResult> {
     return new Promise(resolve => {
       const [program, ...args] = argv
       const [stdout, stderr]: [Buffer[], Buffer[]] = [[], []]
@@ -108,12 +108,12 @@ export class BoundedPrograms {
         done(null)
       })
       child.once('exit', code => {
-        const patience = setTimeout(() => {
+        const timeout = setTimeout(() => {
           child.stdout.destroy()
           child.stderr.destroy()
         }, OUTPUT_MS)
         child.once('close', () => {
-          clearTimeout(patience)
+          clearTimeout(timeout)
           done(code)
         })
       })

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { spawnPiped } from './spawn-piped.ts'
-import { outside } from './way-out.ts'
+import { outsideService } from './systemd-escape.ts'
 
 /** Helpers keep little in memory. With a small young generation their heap stays small. */
 const NODE_FLAGS = ['--max-semi-space-size=1', '--v8-pool-size=0']
@@ -23,7 +23,7 @@ export function startHelper(
   ...args: readonly string[]
 ): Helper {
   const words = [...NODE_FLAGS, programPath(`${name}.js`), ...args]
-  const [program, ...rest] = outside(doors, [process.execPath, ...words])
+  const [program, ...rest] = outsideService(doors, [process.execPath, ...words])
   const helper = spawnPiped(program, rest, {
     cwd: '/',
     env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', UV_THREADPOOL_SIZE: '1' },

@@ -37,7 +37,7 @@ export interface Limit {
 }
 
 /** Reads `/proc/<pid>/limits`. */
-export function limitsIn(text: string): Map<string, Limit> {
+export function parseLimits(text: string): Map<string, Limit> {
   const number = (word: string): number => (word === 'unlimited' ? Infinity : Number(word))
   const limits = new Map<string, Limit>()
   for (const line of text.split('\n')) {
@@ -51,7 +51,7 @@ export function limitsIn(text: string): Map<string, Limit> {
  * Arguments of prlimit(1) that raise those limits which are lower than the host's. `isFree`: whether the process may raise its hard
  * limits, too.
  */
-export function raising(
+export function raiseArguments(
   own: ReadonlyMap<string, Limit>,
   machine: ReadonlyMap<string, Limit>,
   isFree = true,
@@ -70,7 +70,7 @@ export function raising(
 /**
  * Changes what programs inherit from this process. To be called once, before any directory is made. Returns what was changed, for the log.
  */
-export function settleOwnProcess(): string[] {
+export function resetInheritedSettings(): string[] {
   const changed: string[] = []
   const umask = process.umask(UMASK)
   if (umask !== UMASK) changed.push(`umask ${umask.toString(8).padStart(3, '0')}`)
@@ -89,7 +89,7 @@ function raiseLimits(): string[] {
   if (prlimit === undefined) return []
   for (const isFree of [true, false]) {
     try {
-      const wanted = raising(limitsOf('self'), limitsOf('1'), isFree)
+      const wanted = raiseArguments(limitsOf('self'), limitsOf('1'), isFree)
       if (wanted.length === 0) return []
       execFileSync(prlimit, [`--pid=${process.pid}`, ...wanted], { stdio: 'ignore' })
       return wanted
@@ -101,7 +101,7 @@ function raiseLimits(): string[] {
 }
 
 const limitsOf = (process: string): Map<string, Limit> =>
-  limitsIn(readFileSync(`/proc/${process}/limits`, 'latin1'))
+  parseLimits(readFileSync(`/proc/${process}/limits`, 'latin1'))
 
 /** The flag O_CLOEXEC as fdinfo shows it. All files that Node opens have it. */
 const CLOSES_AT_EXEC = 0o2000000
@@ -168,7 +168,7 @@ export function atUsualPriority<T>(start: () => T): T {
  * Lines for /bin/sh that reset what a program should not inherit from the agent: Node raises the agent's own limit of open files as far as
  * it can, and an operator may protect the agent, and not its tasks, from the kernel's OOM killer.
  */
-export function settlingLines(): string {
+export function resetInheritedScript(): string {
   settling ??= `${filesLine()}${oomLine()}`
   return settling
 }

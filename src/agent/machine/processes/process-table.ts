@@ -61,7 +61,7 @@ const TERMINAL = /(^|[\0/])script\0-q\0-e\0-f\0/
  * Whether a process is a script(1) that serves a container's terminal. It must not get SIGTERM: it would kill its program two seconds later,
  * and not report how the program ended. It ends by itself with its program.
  */
-export function passesOn(pid: number): boolean {
+export function isTerminalRelay(pid: number): boolean {
   return TERMINAL.test(commandLine(pid))
 }
 
@@ -128,10 +128,10 @@ export class ProcessTable {
   }
 
   /** Processes with a mark of this token whose containers have exited. */
-  leftBehind(token: string, lives: (containerId: string) => boolean): Stat[] {
+  leftBehind(token: string, isRunningProcess: (containerId: string) => boolean): Stat[] {
     const ours = markOf(token, '')
     return [...this.#marked(allStats())]
-      .filter(([, mark]) => mark.startsWith(ours) && !lives(mark.slice(ours.length)))
+      .filter(([, mark]) => mark.startsWith(ours) && !isRunningProcess(mark.slice(ours.length)))
       .map(([stat]) => stat)
   }
 
@@ -148,11 +148,14 @@ export class ProcessTable {
 }
 
 /** Whether a process has a mark of this token and its container has exited. */
-export function isAnyLeftBehind(token: string, lives: (containerId: string) => boolean): boolean {
+export function isAnyLeftBehind(
+  token: string,
+  isRunningProcess: (containerId: string) => boolean,
+): boolean {
   const ours = markOf(token, '')
   return readdirSync('/proc').some(name => {
     const mark = /^\d+$/.test(name) ? readMark(Number(name)) : undefined
-    return mark?.startsWith(ours) === true && !lives(mark.slice(ours.length))
+    return mark?.startsWith(ours) === true && !isRunningProcess(mark.slice(ours.length))
   })
 }
 

@@ -8,7 +8,7 @@ export const BASH = '/bin/bash'
  * A command line that starts the program with `argv0` as its name. That requires bash; on a host without one the program sees its path
  * as its name, which nearly all programs are content with. `bash`: how bash is called in a container with a root file system of its own.
  */
-export function named(
+export function withArgv0(
   { argv, argv0 }: { readonly argv: readonly string[]; readonly argv0?: string | undefined },
   bash: readonly string[] = [BASH],
 ): readonly string[] {

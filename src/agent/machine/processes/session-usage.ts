@@ -17,19 +17,19 @@ const NOTHING: Usage = { userSecs: 0, systemSecs: 0, rssBytes: 0 }
 
 export class SessionUsage {
   #sessions = new Map<number, Usage>()
-  #lookedAtMs = Number.NEGATIVE_INFINITY
+  #polledAtMs = Number.NEGATIVE_INFINITY
 
   /** Resource use of the session that `leader` leads. Processes that left the session are not counted. */
   of(leader: number): Usage {
     const now = performance.now()
-    if (now - this.#lookedAtMs > POLL_MS) {
-      this.#look()
-      this.#lookedAtMs = now
+    if (now - this.#polledAtMs > POLL_MS) {
+      this.#poll()
+      this.#polledAtMs = now
     }
     return this.#sessions.get(leader) ?? NOTHING
   }
 
-  #look(): void {
+  #poll(): void {
     this.#sessions = new Map()
     for (const name of readdirSync('/proc')) {
       if (!/^\d+$/.test(name)) continue
@@ -39,7 +39,7 @@ export class SessionUsage {
       } catch {
         continue
       }
-      const { session, ...own } = usageIn(text)
+      const { session, ...own } = parseUsage(text)
       const sum = this.#sessions.get(session) ?? NOTHING
       this.#sessions.set(session, {
         userSecs: sum.userSecs + own.userSecs,
@@ -51,7 +51,7 @@ export class SessionUsage {
 }
 
 /** Reads the text of /proc/<pid>/stat. Times are those of the process itself and of its children that have exited and were waited for. */
-export function usageIn(text: string): Usage & { readonly session: number } {
+export function parseUsage(text: string): Usage & { readonly session: number } {
   // The second field, the program's name in parentheses, may contain anything. What follows starts with proc(5)'s third field.
   const fields = text
     .slice(text.lastIndexOf(')') + 2)

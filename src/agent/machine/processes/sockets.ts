@@ -22,7 +22,7 @@ export interface HostPort {
 }
 
 export const systemSockets: SocketTable = {
-  listening: async () => listeningIn(await tablesOf('tcp')),
+  listening: async () => parseListening(await tablesOf('tcp')),
   of: async pid => ((await socketsOf(pid)) ?? []).map(({ inode }) => inode),
 }
 
@@ -85,7 +85,7 @@ export async function socketsOf(
 }
 
 /** The listening ports in /proc/net/tcp or tcp6, by the socket's inode. */
-export function listeningIn(table: string): Map<string, number> {
+export function parseListening(table: string): Map<string, number> {
   return new Map(rowsOf(table, LISTENS).map(({ inode, number }) => [inode, number]))
 }
 

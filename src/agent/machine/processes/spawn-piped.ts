@@ -14,26 +14,26 @@ const MAX_PIPES = 4
 /** As `spawn` of node:child_process, for up to four pipes. Throws a `UserError` if there are not enough file descriptors. */
 export const spawnPiped = ((...words: Parameters<typeof spawn>) => {
   const [program] = words
-  checkRoom(program)
+  checkDescriptors(program)
   const child = spawn(...words)
   if (child.stdin !== undefined) return child
   // Another thread has used up the descriptors meanwhile.
   child.once('error', () => {})
-  throw noRoom(program, OWN_LIMIT)
+  throw spawnError(program, OWN_LIMIT)
 }) as typeof spawn
 
 const OWN_LIMIT = 'the agent has reached its limit of open files (ulimit -n)'
 
-const noRoom = (program: string, why: string): UserError =>
+const spawnError = (program: string, why: string): UserError =>
   new UserError('unavailable', `${program} could not be started: ${why}`)
 
-function checkRoom(program: string): void {
+function checkDescriptors(program: string): void {
   const files: number[] = []
   try {
     while (files.length < 2 * (MAX_PIPES + 1)) files.push(openSync('/dev/null', 'r'))
   } catch (error) {
     const isOwn = (error as NodeJS.ErrnoException).code === 'EMFILE'
-    throw noRoom(program, isOwn ? OWN_LIMIT : messageOf(error))
+    throw spawnError(program, isOwn ? OWN_LIMIT : messageOf(error))
   } finally {
     for (const file of files) closeSync(file)
   }

@@ -3,8 +3,8 @@
 // shutting down.
 
 import { readlinkSync } from 'node:fs'
-import { lives } from './adopted-processes.ts'
-import { passesOn, programName, readStat, type Stat } from './process-table.ts'
+import { isRunningProcess } from './adopted-processes.ts'
+import { isTerminalRelay, programName, readStat, type Stat } from './process-table.ts'
 import { signalTo } from './signal-to.ts'
 
 const MIN_POLL_MS = 2
@@ -19,7 +19,7 @@ export class Termination {
 
   /** Whether a process that was signalled still runs. */
   isPending(): boolean {
-    this.#pending = this.#pending.filter(({ pid, start }) => lives(pid, start))
+    this.#pending = this.#pending.filter(({ pid, start }) => isRunningProcess(pid, start))
     return this.#pending.length > 0
   }
 
@@ -36,7 +36,7 @@ export class Termination {
   resume(pids: readonly number[]): void {
     const running = pids
       .flatMap(pid => readStat(pid) ?? [])
-      .filter(({ pid, start }) => lives(pid, start) && !passesOn(pid))
+      .filter(({ pid, start }) => isRunningProcess(pid, start) && !isTerminalRelay(pid))
     const programs = running.filter(({ pid }) => !isLogFilter(pid))
     this.#pending = programs.length > 0 ? programs : running
   }

@@ -68,7 +68,7 @@ export function describeWaitStatus(waitStatus: number): string {
 }
 
 /** The status that `describeWaitStatus` has put into a message; undefined if there is none. */
-export function waitStatusIn(message: string): number | undefined {
+export function parseWaitStatus(message: string): number | undefined {
   const [, code, signal] =
     /exited with status (\d+)|terminated with signal (.+)$/m.exec(message) ?? []
   if (code !== undefined) return exitedWith(Number(code))

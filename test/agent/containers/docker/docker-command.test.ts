@@ -16,9 +16,9 @@ import { flagsOf } from '../../flags.ts'
 import { PretendedMachine, turns } from '../../pretended-machine.ts'
 
 t.test('containers are removed when due, fifty per command', async t => {
-  const { docker, clock, questions, moments } = noting()
+  const { docker, clock, questions: queries, moments } = noting()
   const log = collectingLogger()
-  const removals = new Removals({ docker, questions, delayMs: 1_000, clock, log })
+  const removals = new Removals({ docker, queries, delayMs: 1_000, clock, log })
   const said = () =>
     docker.asked.splice(0).map(({ atMs, words }) => `${atMs} ${words.split(' -- ')[1]}`)
   removals.add('a')
@@ -40,7 +40,7 @@ t.test('containers are removed when due, fifty per command', async t => {
   removals.add('mesos-later', 2_000)
   await clock.advance(1_000)
   t.strictSame([moments('rm'), clock.pending, log.messages()], [[12_000], 0, []])
-  const closed = new Removals({ docker, questions, delayMs: 1_000, clock, log })
+  const closed = new Removals({ docker, queries, delayMs: 1_000, clock, log })
   closed.add('a')
   closed.close()
   await clock.advance(1_000)

@@ -1,7 +1,7 @@
 // Killing Docker containers and polling their exit status, while Docker refuses or fails.
 
 import t, { type Test } from 'tap'
-import { DockerEnds } from '../../../../src/agent/containers/docker/docker-ends.ts'
+import { DockerExits } from '../../../../src/agent/containers/docker/docker-exits.ts'
 import { silentLogger } from '../../../../src/base/log.ts'
 import { GOOD, BAD, inspected, container } from './fakes.ts'
 import { stateOf } from '../../pretended-machine.ts'
@@ -12,7 +12,7 @@ function ending(t: Test) {
   const agent = { isClosed: false }
   const isClosed = (): boolean => agent.isClosed
   const options = { docker: docker as never, questions, clock, log: silentLogger, isClosed }
-  return { ...all, agent, ends: new DockerEnds(options) }
+  return { ...all, agent, ends: new DockerExits(options) }
 }
 
 t.test('a signal is retried with backoff while Docker refuses it', async t => {

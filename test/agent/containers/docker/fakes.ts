@@ -3,18 +3,18 @@
 import t, { type Test } from 'tap'
 import { DockerCgroups } from '../../../../src/agent/containers/docker/docker-cgroups.ts'
 import type {
-  DockerAnswer,
+  DockerResult,
   DockerRun,
 } from '../../../../src/agent/containers/docker/docker-command.ts'
-import type { DockerContainer } from '../../../../src/agent/containers/docker/docker-ends.ts'
-import { DockerQuestions } from '../../../../src/agent/containers/docker/questions.ts'
+import type { DockerContainer } from '../../../../src/agent/containers/docker/docker-exits.ts'
+import { DockerQueries } from '../../../../src/agent/containers/docker/docker-queries.ts'
 import type { LaunchSpec } from '../../../../src/agent/containers/spec/processes.ts'
 import { VirtualClock } from '../../../../src/sim/virtual-clock.ts'
 import { PretendedMachine, START } from '../../pretended-machine.ts'
 
-export const GOOD: DockerAnswer = { ok: true, code: 0, stdout: '', stderr: '' }
+export const GOOD: DockerResult = { ok: true, code: 0, stdout: '', stderr: '' }
 
-export const BAD: DockerAnswer = { ok: false, code: 1, stdout: '', stderr: 'no' }
+export const BAD: DockerResult = { ok: false, code: 1, stdout: '', stderr: 'no' }
 
 export const RUNS = { Running: true, Pid: 0, ExitCode: 0, StartedAt: '2026' }
 
@@ -29,7 +29,7 @@ export function noting() {
     words: ['docker'],
     env: {},
     asked: [] as { atMs: number; words: string; options: DockerRun | undefined }[],
-    answer: (_words: string): DockerAnswer | Promise<DockerAnswer> => GOOD,
+    answer: (_words: string): DockerResult | Promise<DockerResult> => GOOD,
     run: async (args: readonly string[], options?: DockerRun) => {
       docker.asked.push({ atMs: clock.now() - beganMs, words: args.join(' '), options })
       return docker.answer(args.join(' '))
@@ -38,7 +38,7 @@ export function noting() {
   /** The moments of the commands that begin so, since the last question. */
   const moments = (start = ''): number[] =>
     docker.asked.splice(0).flatMap(({ atMs, words }) => (words.startsWith(start) ? atMs : []))
-  return { clock, docker, moments, questions: new DockerQuestions(docker, 'token') }
+  return { clock, docker, moments, questions: new DockerQueries(docker, 'token') }
 }
 
 /** A container whose group has these processes. */

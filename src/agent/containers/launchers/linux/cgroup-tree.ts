@@ -74,7 +74,7 @@ export class CgroupTree implements Cgroups {
   }
 
   /** The files to which a process writes `0` to join the container's cgroups. */
-  doors(containerId: string, controllers: readonly string[]): string[] {
+  joinFiles(containerId: string, controllers: readonly string[]): string[] {
     // In v1, not `cgroup.procs`: to move all threads of a process, the kernel takes a lock that
     // waits milliseconds forevery fork on the host. A shell has one thread, so `tasks` suffices.
     const file = this.version === 2 ? 'leaf/cgroup.procs' : 'tasks'

@@ -21,25 +21,25 @@ const UNLESS_EQUAL = 0x55
 const EXIT = 0x95
 
 /** Registers: the return value, the kernel's request, the four parts of the request, and a scratch register. */
-const [ANSWER, QUESTION, KIND, WANTED, MAJOR, MINOR, REST] = [0, 1, 2, 3, 4, 5, 6] as const
+const [RESULT, REQUEST, KIND, REQUESTED, MAJOR, MINOR, SCRATCH] = [0, 1, 2, 3, 4, 5, 6] as const
 
 type Instruction = readonly [code: number, to: number, from: number, offset: number, value: number]
 
-const answer = (value: 0 | 1): readonly Instruction[] => [
-  [SET, ANSWER, 0, 0, value],
+const returning = (value: 0 | 1): readonly Instruction[] => [
+  [SET, RESULT, 0, 0, value],
   [EXIT, 0, 0, 0, 0],
 ]
 
 function instructions(entries: readonly string[]): Instruction[] {
   return [
-    [LOAD, KIND, QUESTION, 0, 0],
-    [LOAD, MAJOR, QUESTION, 4, 0],
-    [LOAD, MINOR, QUESTION, 8, 0],
-    [MOVE, WANTED, KIND, 0, 0],
-    [SHIFT_RIGHT, WANTED, 0, 0, 16],
+    [LOAD, KIND, REQUEST, 0, 0],
+    [LOAD, MAJOR, REQUEST, 4, 0],
+    [LOAD, MINOR, REQUEST, 8, 0],
+    [MOVE, REQUESTED, KIND, 0, 0],
+    [SHIFT_RIGHT, REQUESTED, 0, 0, 16],
     [AND, KIND, 0, 0, 0xffff],
     ...entries.flatMap(entryInstructions),
-    ...answer(0),
+    ...returning(0),
   ]
 }
 
@@ -52,13 +52,13 @@ function entryInstructions(entry: string): Instruction[] {
     [MAJOR, major],
     [MINOR, minor],
   ]
-  const wanted = compared.filter(([, value]) => value !== undefined && value !== '*')
+  const specified = compared.filter(([, value]) => value !== undefined && value !== '*')
   const rest: Instruction[] = [
-    [MOVE, REST, WANTED, 0, 0],
-    [AND, REST, 0, 0, ~allowed],
+    [MOVE, SCRATCH, REQUESTED, 0, 0],
+    [AND, SCRATCH, 0, 0, ~allowed],
   ]
-  const checks = [...wanted, [REST, 0] as const]
-  const yes = answer(1)
+  const checks = [...specified, [SCRATCH, 0] as const]
+  const yes = returning(1)
   return [
     ...rest,
     ...checks.map(([register, value], index): Instruction => {

@@ -14,12 +14,12 @@
 // most signals. So the status file is also the init's standard error: a message before the number means a signal. About SIGINT and
 // SIGPIPE a shell prints nothing; 130 and 141 are taken for these signals, which they nearly always are.
 
-import { settlingLines } from '../../../machine/processes/own-process.ts'
-import { NEVER_STARTED, NEVER_STARTED_STATUS } from '../../guard/recorded-end.ts'
+import { resetInheritedScript } from '../../../machine/processes/own-process.ts'
+import { NEVER_STARTED, NEVER_STARTED_STATUS } from '../../guard/recorded-exit.ts'
 import type { Joining, LaunchPlan } from '../../spec/launch-plan.ts'
 import { SECRETS_FD } from '../secrets-socket.ts'
-import { BECOME, TELLS_SIGNALS } from '../shell-lines.ts'
-import type { MountWords } from './mount-order.ts'
+import { EXEC_PROGRAM, REPORT_SIGNALS } from '../shell-lines.ts'
+import type { MountArgs } from './mount-order.ts'
 import { mountArguments, mountScript } from './mount-script.ts'
 import type { LaunchSpec } from '../../spec/processes.ts'
 import type { LinuxPrograms } from './programs.ts'
@@ -52,14 +52,14 @@ while [ "$groups" -gt 0 ]; do
   groups=$((groups - 1))
 done
 [ -e "$lease" ] || never 'the agent exited during the launch'
-${settlingLines()}[ -z "$adj" ] || echo "$adj" >/proc/self/oom_score_adj || never 'failed to set oom_score_adj'
+${resetInheritedScript()}[ -z "$adj" ] || echo "$adj" >/proc/self/oom_score_adj || never 'failed to set oom_score_adj'
 ${mounting}exec ${UNFINISHED_FD}<&- ${SECRETS_FD}<&-
 ${running}`
 }
 
-const DIRECT = `exec 2>&3 3>&-\n${BECOME}\n`
+const DIRECT = `exec 2>&3 3>&-\n${EXEC_PROGRAM}\n`
 
-const WAITING = `${TELLS_SIGNALS}( exec 2>&3 3>&-; ${BECOME} )
+const WAITING = `${REPORT_SIGNALS}( exec 2>&3 3>&-; ${EXEC_PROGRAM} )
 echo $? >&2
 `
 
@@ -92,12 +92,12 @@ export interface InitOptions {
   readonly plan: LaunchPlan
   /** The result of the function `isDirect`. */
   readonly isDirect: boolean
-  readonly mounts: readonly MountWords[]
+  readonly mounts: readonly MountArgs[]
   readonly sandbox: string
   readonly statusPath: string
   readonly leasePath: string
   /** The join files of the container's cgroups. */
-  readonly doors: readonly string[]
+  readonly joinFiles: readonly string[]
   /** Gives the program the rest of its environment; may be empty. See `splitEnvironment`. */
   readonly front: readonly string[]
   /** The program and its arguments. */
@@ -106,7 +106,7 @@ export interface InitOptions {
 
 /** The command line of a container's first process. */
 export function initCommand(options: InitOptions): [string, ...string[]] {
-  const { programs, plan, mounts, sandbox, statusPath, leasePath, doors, front, argv } = options
+  const { programs, plan, mounts, sandbox, statusPath, leasePath, joinFiles, front, argv } = options
   const { nsenter, setsid, unshare } = programs
   const { namespaces, root, network, oomScoreAdj, joins } = plan
   const waiting = namespaces.has('pid') ? LINGERING : WAITING
@@ -117,13 +117,15 @@ export function initCommand(options: InitOptions): [string, ...string[]] {
     statusPath,
     leasePath,
     String(oomScoreAdj ?? ''),
-    String(doors.length),
-    ...doors,
+    String(joinFiles.length),
+    ...joinFiles,
     ...mountArguments(mounts, root, sandbox),
     // The init of a program that joins a container stays outside the namespaces, except for the network's, because it has to write the
     // status file.
     ...(joins ? through(nsenter, namespaceFlags(joins, root)) : []),
-    ...(plan.terminal ? inTerminal(plan, setsid, front, argv) : [...inFront(plan, front), ...argv]),
+    ...(plan.terminal
+      ? inTerminal(plan, setsid, front, argv)
+      : [...wrappers(plan, front), ...argv]),
   ]
   const entered = (...words: [string, ...string[]]): [string, ...string[]] =>
     network ? [...network.entrance, ...words] : words
@@ -146,13 +148,13 @@ function inTerminal(
   // The program gets a session of its own, which takes over the terminal. Keys such as Ctrl-C then do not reach the init.
   const prefix = [[setsid, '--ctty'], ...plan.prefix]
   const { root } = plan
-  if (!root) return [...inFront({ ...plan, prefix }, front), ...argv]
-  const program = [...inFront({ ...plan, prefix: [] }, front), ...argv]
-  return [...inFront({ ...plan, prefix }, []), ...root.toolbox.inTerminal(program)]
+  if (!root) return [...wrappers({ ...plan, prefix }, front), ...argv]
+  const program = [...wrappers({ ...plan, prefix: [] }, front), ...argv]
+  return [...wrappers({ ...plan, prefix }, []), ...root.toolbox.inTerminal(program)]
 }
 
 /** The wrappers in front of a container's program, called by their paths inside the container. `front` comes from `splitEnvironment`. */
-export function inFront({ prefix, root }: LaunchPlan, front: readonly string[]): string[] {
+export function wrappers({ prefix, root }: LaunchPlan, front: readonly string[]): string[] {
   const inside = ([program, ...args]: readonly string[]): readonly string[] => {
     if (program === undefined) return []
     return root ? [...root.toolbox.command(program), ...args] : [program, ...args]
@@ -177,7 +179,7 @@ export interface EnterOptions {
   readonly pid: number
   readonly plan: Pick<LaunchPlan, 'namespaces' | 'root' | 'network'>
   /** As in `InitOptions`. */
-  readonly doors: readonly string[]
+  readonly joinFiles: readonly string[]
 }
 
 /**
@@ -185,11 +187,19 @@ export interface EnterOptions {
  * all that it does there. Then it enters the namespaces and the root file system. nsenter(1) has all privileges of the agent while it is
  * inside; the kernel does not let processes with fewer privileges inspect it.
  */
-export function enterCommand({ nsenter, pid, plan, doors }: EnterOptions): string[] {
+export function enterCommand({ nsenter, pid, plan, joinFiles }: EnterOptions): string[] {
   const { namespaces, root, network } = plan
   const flags = namespaceFlags({ pid, namespaces }, root, network)
-  const script = ENTER + settlingLines() + BECOME
-  return [SHELL, '-c', script, 'sh', String(doors.length), ...doors, ...through(nsenter, flags)]
+  const script = ENTER + resetInheritedScript() + EXEC_PROGRAM
+  return [
+    SHELL,
+    '-c',
+    script,
+    'sh',
+    String(joinFiles.length),
+    ...joinFiles,
+    ...through(nsenter, flags),
+  ]
 }
 
 /** The nsenter(1) that enters namespaces; empty if there are none. */

@@ -25,28 +25,28 @@ import {
   statusPath,
   survivesPath,
 } from '../../../machine/disk/paths.ts'
-import { AdoptedProcesses, lives } from '../../../machine/processes/adopted-processes.ts'
+import { AdoptedProcesses, isRunningProcess } from '../../../machine/processes/adopted-processes.ts'
 import { commandLine, readStat } from '../../../machine/processes/process-table.ts'
-import { BASH, named } from '../../../machine/processes/program-name.ts'
+import { BASH, withArgv0 } from '../../../machine/processes/program-name.ts'
 import { signalTo } from '../../../machine/processes/signal-to.ts'
 import { pollWhile, Termination } from '../../../machine/processes/termination.ts'
 import { endedBySignal, exitedWith } from '../../../machine/processes/wait-status.ts'
 import type { AgentGuard } from '../../guard/agent-guard.ts'
 import {
-  forgetSurvival,
+  removeSurvival,
   isRecordedFor,
   isTerminating,
-  readEnd,
+  readExit,
   readPid,
   recordCgroups,
   recordedContainers,
   type RecordedPid,
   recordSurvival,
   recordTerminating,
-  survivalOf,
-  textOf,
+  survivalToken,
+  readRecord,
 } from '../../guard/container-records.ts'
-import { parseEnd, type RecordedEnd } from '../../guard/recorded-end.ts'
+import { parseExit, type RecordedExit } from '../../guard/recorded-exit.ts'
 import type { ContainerLogger } from '../../logger/container-logger.ts'
 import type { LaunchPlan } from '../../spec/launch-plan.ts'
 import type { Mount } from '../../spec/mount.ts'
@@ -62,14 +62,14 @@ import {
   type Entrance,
   type Launcher,
   NEVER,
-  processWithEnd,
+  processWithExit,
   type StartedProcess,
 } from '../launcher.ts'
 import { type Exit, Spawner, type Started } from '../spawner.ts'
 import type { CgroupTree } from './cgroup-tree.ts'
 import { isComplete } from './complete.ts'
 import { enterCommand, initCommand, isDirect, LINGER_SIGNAL } from './init-script.ts'
-import { mountWords, wordsOf } from './mount-order.ts'
+import { orderedMounts, mountArgsOf } from './mount-order.ts'
 import { lateMount } from './mount-script.ts'
 import type { LinuxPrograms } from './programs.ts'
 
@@ -102,7 +102,7 @@ interface Container {
    * For an exec session in a pid namespace: an nsenter(1) between init and program waits for the
    * program.
    */
-  readonly isBehindDoor?: boolean
+  readonly isBehindNsenter?: boolean
   /** The first process becomes the program: there is no init. */
   readonly isDirect?: boolean
   kill: KillSignal | undefined
@@ -141,12 +141,12 @@ export class LinuxLauncher implements Launcher {
     const id = spec.containerId
     const started = await this.#spawn(spec, plan)
     const { pid, start } = started
-    const isBehindDoor = plan.joins?.namespaces.has('pid') ?? false
+    const isBehindNsenter = plan.joins?.namespaces.has('pid') ?? false
     const container: Container = {
       id,
       pid,
       start,
-      isBehindDoor,
+      isBehindNsenter,
       isDirect: isDirect(spec, plan),
       kill: undefined,
     }
@@ -166,7 +166,7 @@ export class LinuxLauncher implements Launcher {
         'failed to record the pid of a container',
       )
     }
-    return { ...processWithEnd(pid, ending), ...this.#spawner.attached(started, { spec, plan }) }
+    return { ...processWithExit(pid, ending), ...this.#spawner.attached(started, { spec, plan }) }
   }
 
   pids(containerId: string, pid: number): Promise<readonly number[]> {
@@ -186,8 +186,8 @@ export class LinuxLauncher implements Launcher {
     for (const id of recordedContainers(guard.runtimeDir)) {
       if (!isRecordedFor(guard.runtimeDir, id, guard.token)) continue
       const record = readPid(guard.runtimeDir, id)
-      const end = readEnd(guard.runtimeDir, id)
-      const isAlive = record !== undefined && lives(record.pid, record.start)
+      const end = readExit(guard.runtimeDir, id)
+      const isAlive = record !== undefined && isRunningProcess(record.pid, record.start)
       const members = isAlive ? [] : await tree.members(id)
       const isLeft = end !== undefined || isAlive || members.length > 0
       if (known.has(id) && isLeft) {
@@ -195,9 +195,9 @@ export class LinuxLauncher implements Launcher {
         continue
       }
       // A container that is just being started finds its `survives` record gone, and exits.
-      forgetSurvival(guard.runtimeDir, id)
+      removeSurvival(guard.runtimeDir, id)
       if (isLeft) log.info({ container_id: id }, 'killing orphaned container')
-      if (record) killFirst(record)
+      if (record) killSpawned(record)
       await this.release(id)
     }
     return found
@@ -211,15 +211,15 @@ export class LinuxLauncher implements Launcher {
       container.wasSignalled = true
       this.#terminate(container)
     }
-    const ending = async (): Promise<RecordedEnd> => {
+    const ending = async (): Promise<RecordedExit> => {
       await (record ? this.#adopted.ended(record.pid, record.start) : this.#awaitEmpty(id))
       await this.#awaitRemaining(container)
       // This agent is shutting down too: the next agent will report the exit.
       if (guard.isClosed) return NEVER
       this.#containers.delete(pid)
-      return readEnd(guard.runtimeDir, id) ?? KILLED
+      return readExit(guard.runtimeDir, id) ?? KILLED
     }
-    return processWithEnd(pid, ending())
+    return processWithExit(pid, ending())
   }
 
   /** Waits for a container whose previous agent died before it could record the pid. */
@@ -245,8 +245,8 @@ export class LinuxLauncher implements Launcher {
     if (inside === undefined) return undefined
     const status = statusPath(this.#o.guard.runtimeDir, containerId)
     if (!isComplete(inside, container.isDirect === true, status)) return undefined
-    const doors = tree.doors(containerId, controllers)
-    const front = enterCommand({ nsenter: programs.nsenter, pid: inside, plan, doors })
+    const joinFiles = tree.joinFiles(containerId, controllers)
+    const front = enterCommand({ nsenter: programs.nsenter, pid: inside, plan, joinFiles })
     return { front, env: {}, pid: inside }
   }
 
@@ -254,7 +254,7 @@ export class LinuxLauncher implements Launcher {
     mount: Mount,
     { cwd, plan }: { readonly cwd: string; readonly plan: LaunchPlan },
   ): readonly string[] {
-    return lateMount(wordsOf(mount, cwd, undefined), plan.owner, this.#o.programs)
+    return lateMount(mountArgsOf(mount, cwd, undefined), plan.owner, this.#o.programs)
   }
 
   killTree(pid: number, signal: KillSignal): void {
@@ -289,14 +289,14 @@ export class LinuxLauncher implements Launcher {
         'failed to remove the cgroups of a container',
       )
     }
-    if (survivalOf(guard.runtimeDir, containerId) === undefined) this.#forget(containerId)
+    if (survivalToken(guard.runtimeDir, containerId) === undefined) this.#removeRecords(containerId)
   }
 
   forget(containerId: string): void {
-    forgetSurvival(this.#o.guard.runtimeDir, containerId)
+    removeSurvival(this.#o.guard.runtimeDir, containerId)
     // The records of a container that runs are removed when it has exited.
     for (const { id } of this.#containers.values()) if (id === containerId) return
-    this.#forget(containerId)
+    this.#removeRecords(containerId)
   }
 
   /**
@@ -304,7 +304,7 @@ export class LinuxLauncher implements Launcher {
    * saves listing the directory; nobody waits until the directory is gone, which takes a millisecond on some disks. `rmSync` is not used,
    * because it looks at each file twice.
    */
-  #forget(containerId: string): void {
+  #removeRecords(containerId: string): void {
     const { guard, log } = this.#o
     const directory = containerRuntimeDir(guard.runtimeDir, containerId)
     // This is called when the container is destroyed, and again when its exit has been
@@ -342,13 +342,13 @@ export class LinuxLauncher implements Launcher {
       isDirect: isDirect(spec, plan),
       mounts: plan.joins
         ? []
-        : mountWords(plan, { sandbox: spec.cwd, secretsDir: secretsDir(guard.runtimeDir) }),
+        : orderedMounts(plan, { sandbox: spec.cwd, secretsDir: secretsDir(guard.runtimeDir) }),
       sandbox: spec.cwd,
       statusPath: statusPath(guard.runtimeDir, id),
       leasePath: spec.survives ? survivesPath(guard.runtimeDir, id) : guard.leasePath,
-      doors: tree.doors(id, controllers),
+      joinFiles: tree.joinFiles(id, controllers),
       front,
-      argv: named(spec, plan.root?.toolbox.command(BASH)),
+      argv: withArgv0(spec, plan.root?.toolbox.command(BASH)),
     })
     return this.#spawner.start({ spec, plan, command, env: initially })
   }
@@ -357,10 +357,10 @@ export class LinuxLauncher implements Launcher {
    * How a container ended. The init recorded that, unless it was killed itself or never started. The exit status of an unshare(1) in
    * front of the init is unreliable: whether unshare reports that its child was killed depends on its version.
    */
-  #end({ id, kill, isDirect }: Container, { code, signal }: Exit): RecordedEnd {
+  #end({ id, kill, isDirect }: Container, { code, signal }: Exit): RecordedExit {
     // The init makes this file before it does anything else.
-    const text = textOf(statusPath(this.#o.guard.runtimeDir, id))
-    const end = parseEnd(text ?? '')
+    const text = readRecord(statusPath(this.#o.guard.runtimeDir, id))
+    const end = parseExit(text ?? '')
     if (end) return end
     if (signal) return { waitStatus: endedBySignal(constants.signals[signal]) }
     if (isDirect && text !== undefined && code !== null) return { waitStatus: exitedWith(code) }
@@ -424,12 +424,13 @@ export class LinuxLauncher implements Launcher {
    * `programs` also leaves out the subshell in which the init lingers, which has to be terminated last.
    */
   async #toTerminate(container: Container): Promise<{ programs: number[]; all: number[] }> {
-    const { id, pid, isBehindDoor } = container
+    const { id, pid, isBehindNsenter } = container
     const members = await this.#o.tree.members(id)
-    const nested = await Promise.all(this.#guestsOf(id).map(each => this.#o.tree.members(each.id)))
+    const nested = await Promise.all(this.#nestedIn(id).map(each => this.#o.tree.members(each.id)))
     const init = container.isDirect ? undefined : findInit(members, pid)
     const spared = new Set([init, ...nested.flat()])
-    const waits = (pid: number): boolean => isBehindDoor === true && readStat(pid)?.parent === init
+    const waits = (pid: number): boolean =>
+      isBehindNsenter === true && readStat(pid)?.parent === init
     const all = members.filter(each => !spared.has(each) && !waits(each))
     if (init === undefined) return { programs: all, all }
     signalTo(init, LINGER_SIGNAL)
@@ -446,13 +447,13 @@ export class LinuxLauncher implements Launcher {
     const { guard, tree } = this.#o
     const { id, pid } = container
     if (guard.isClosed || !this.#containers.has(pid)) return
-    for (const each of [container, ...this.#guestsOf(id)]) killFirst(each)
+    for (const each of [container, ...this.#nestedIn(id)]) killSpawned(each)
     await tree.kill(id).catch(error => this.#cgroupsFailed(id, error))
     const next = Math.min(retryMs * 2, MAX_RETRY_MS)
     setTimeout(() => void this.#destroy(container, next), retryMs).unref()
   }
 
-  #guestsOf(id: string): Container[] {
+  #nestedIn(id: string): Container[] {
     return [...this.#containers.values()].filter(one => one.id.startsWith(id + JOINED))
   }
 
@@ -479,8 +480,8 @@ function findInit(members: readonly number[], spawned: number): number | undefin
 const sleep = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
 
 /** Kills the process that an agent started, with its process group. */
-function killFirst({ pid, start }: Pick<Container, 'pid' | 'start'>): void {
-  if (start === undefined || lives(pid, start)) signalTo(-pid, 'SIGKILL')
+function killSpawned({ pid, start }: Pick<Container, 'pid' | 'start'>): void {
+  if (start === undefined || isRunningProcess(pid, start)) signalTo(-pid, 'SIGKILL')
 }
 
-const KILLED: RecordedEnd = { waitStatus: endedBySignal(constants.signals.SIGKILL) }
+const KILLED: RecordedExit = { waitStatus: endedBySignal(constants.signals.SIGKILL) }

@@ -6,7 +6,7 @@ import type { LaunchPlan, Root, Secret } from '../../spec/launch-plan.ts'
 import type { Mount, MountPoint } from '../../spec/mount.ts'
 
 /** One mount, as arguments of the script. */
-export type MountWords = readonly [
+export type MountArgs = readonly [
   kind: 'bind' | 'file' | 'fs' | 'mask' | 'overlay' | 'ram' | 'secret' | 'unram',
   source: string,
   below: string,
@@ -20,17 +20,17 @@ export type MountWords = readonly [
 const AS_IS = ''
 const READ_ONLY = 'ro'
 /** The toolbox may lie on a file system that allows no devices and no programs. The container sees it with both, but cannot write to it. */
-const OF_TOOLBOX = 'ro,dev,exec,nosuid'
+const TOOLBOX_OPTIONS = 'ro,dev,exec,nosuid'
 
 /**
  * All mounts of a container, in an order in which none hides another: a directory comes before what is mounted inside it, the sandbox is
  * complete before it is mounted at a second place, and a root file system has its own mounts before volumes are added.
  */
-export function mountWords(
+export function orderedMounts(
   plan: LaunchPlan,
   config: Pick<ContainerConfig, 'sandbox'> & { readonly secretsDir: string },
-): MountWords[] {
-  const words = (mount: Mount): MountWords => wordsOf(mount, config.sandbox, plan.root?.path)
+): MountArgs[] {
+  const words = (mount: Mount): MountArgs => mountArgsOf(mount, config.sandbox, plan.root?.path)
   const sorted = (where: MountPoint['in']): Mount[] =>
     plan.mounts
       .filter(({ at }) => at.in === where)
@@ -48,7 +48,7 @@ export function mountWords(
 const depth = ({ path }: MountPoint): number => path.split('/').length
 
 /** `rootfs`: undefined if the container shares the host's. */
-export function wordsOf(mount: Mount, sandbox: string, rootfs: string | undefined): MountWords {
+export function mountArgsOf(mount: Mount, sandbox: string, rootfs: string | undefined): MountArgs {
   const { at } = mount
   // Mount points are made in sandboxes and in root file systems of containers, but never on the host.
   const isMachines = at.in === 'root' && rootfs === undefined
@@ -79,9 +79,9 @@ export function wordsOf(mount: Mount, sandbox: string, rootfs: string | undefine
 function secretWords(
   secrets: readonly Secret[],
   directory: string,
-): readonly [readonly MountWords[], readonly MountWords[]] {
+): readonly [readonly MountArgs[], readonly MountArgs[]] {
   if (secrets.length === 0) return [[], []]
-  const files = secrets.map(({ path, data, owner }, index): MountWords => {
+  const files = secrets.map(({ path, data, owner }, index): MountArgs => {
     const of = owner ? `${owner.uid}:${owner.gid}` : ''
     return ['secret', `${directory}/${index}`, of, '', path, '', String(data.length)]
   })
@@ -92,9 +92,9 @@ function secretWords(
 }
 
 /** Mounts that every root file system gets, so that programs can run in it. */
-function rootWords(root: Root, plan: LaunchPlan, sandbox: string): MountWords[] {
+function rootWords(root: Root, plan: LaunchPlan, sandbox: string): MountArgs[] {
   const { path: rootfs, toolbox } = root
-  const at = (kind: MountWords[0], source: string, path: string, options: string): MountWords => [
+  const at = (kind: MountArgs[0], source: string, path: string, options: string): MountArgs => [
     kind,
     source,
     '',
@@ -108,7 +108,7 @@ function rootWords(root: Root, plan: LaunchPlan, sandbox: string): MountWords[] 
     root.overlay
       ? ['overlay', root.overlay.directory, '', rootfs, '', '', root.overlay.options]
       : ['bind', rootfs, '', rootfs, '', '', AS_IS],
-    at('bind', toolbox.directory, '/dev', OF_TOOLBOX),
+    at('bind', toolbox.directory, '/dev', TOOLBOX_OPTIONS),
     at('fs', 'devpts', '/dev/pts', 'newinstance,ptmxmode=0666,mode=0620'),
     at('bind', '/dev/shm', '/dev/shm', AS_IS),
     plan.namespaces.has('pid')

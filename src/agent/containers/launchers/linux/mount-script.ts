@@ -10,7 +10,7 @@
 
 import type { Account } from '../../../machine/accounts.ts'
 import type { LaunchPlan, Root } from '../../spec/launch-plan.ts'
-import type { MountWords } from './mount-order.ts'
+import type { MountArgs } from './mount-order.ts'
 import type { LinuxPrograms } from './programs.ts'
 import { SECRETS_FD } from '../secrets-socket.ts'
 
@@ -30,7 +30,7 @@ const READ_ONLY = 'bus fs irq sys sysrq-trigger'
  * - `enter BASE PATH [make]` goes to PATH below BASE, in which it follows no link; `make`: missing directories are made, for `owner`.
  * - `over` leaves the current directory and enters it again, so that the script is inside what was just mounted there.
  * - `remount OPTIONS PATH` changes the options of a mount, if there are OPTIONS.
- * - `one` carries out one mount: its arguments are `MountWords`.
+ * - `one` carries out one mount: its arguments are `MountArgs`.
  */
 const functions = (
   { mount, umount, mkdir, rm, chown, chmod, head, wc }: LinuxPrograms,
@@ -112,7 +112,7 @@ export const PLAIN_PATH = /^[\w./+-]+$/
  * descriptor 3, which is the container's standard error.
  */
 export function mountScript(
-  mounts: readonly MountWords[],
+  mounts: readonly MountArgs[],
   { owner, root }: Pick<LaunchPlan, 'owner' | 'root'>,
   programs: LinuxPrograms,
 ): string {
@@ -126,7 +126,7 @@ export function mountScript(
  * longer be entered.
  */
 export const lateMount = (
-  words: MountWords,
+  words: MountArgs,
   owner: Account | undefined,
   programs: LinuxPrograms,
 ): readonly string[] => [
@@ -168,7 +168,7 @@ shift 2
 
 /** The arguments of `mountScript`'s part of the script. */
 export function mountArguments(
-  mounts: readonly MountWords[],
+  mounts: readonly MountArgs[],
   root: Root | undefined,
   sandbox: string,
 ): string[] {

@@ -25,7 +25,7 @@ import { BASH } from '../../../machine/processes/program-name.ts'
 import { shellQuote } from '../../../machine/processes/shell-quote.ts'
 import { findProgram } from '../../../machine/programs.ts'
 import type { Toolbox } from '../../spec/launch-plan.ts'
-import { closed } from './closed-program.ts'
+import { patchExecutable } from './patch-executable.ts'
 import { OLD_ROOT, PLAIN_PATH } from './mount-script.ts'
 
 const run = promisify(execFile)
@@ -91,7 +91,7 @@ export function linkingOf(ldd: string): Linking {
  * Creates the directory, and returns a function that gives each launch the toolbox. `devices`: paths of more device files that containers
  * find there; cgroups decide which containers may open them. Rejects with a `UserError` if the directory cannot be made.
  */
-export async function keepToolbox(
+export async function cacheToolbox(
   runtimeDir: string,
   devices: readonly string[] = [],
 ): Promise<() => Promise<Toolbox>> {
@@ -213,9 +213,9 @@ async function make(
   }
   for (const [name, target] of Object.entries(LINKS)) await symlink(target, `${unfinished}/${name}`)
   for (const [program, { loader, libraries }] of linkings) {
-    await copyClosed(program, `${unfinished}/.mesos/bin`)
+    await copyPatched(program, `${unfinished}/.mesos/bin`)
     for (const file of loader === undefined ? libraries : [loader, ...libraries]) {
-      await copyClosed(file, `${unfinished}/.mesos/lib`)
+      await copyPatched(file, `${unfinished}/.mesos/lib`)
     }
   }
   const sh = linkings.get(SH)
@@ -231,7 +231,7 @@ async function make(
   }
 }
 
-async function copyClosed(file: string, directory: string): Promise<void> {
-  const bytes = closed(await readFile(file))
+async function copyPatched(file: string, directory: string): Promise<void> {
+  const bytes = patchExecutable(await readFile(file))
   await writeFile(`${directory}/${basename(file)}`, bytes, { mode: PROGRAM_MODE })
 }

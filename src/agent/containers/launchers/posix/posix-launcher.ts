@@ -11,8 +11,8 @@ import {
   statusPath,
   survivesPath,
 } from '../../../machine/disk/paths.ts'
-import { AdoptedProcesses, lives } from '../../../machine/processes/adopted-processes.ts'
-import { settlingLines } from '../../../machine/processes/own-process.ts'
+import { AdoptedProcesses, isRunningProcess } from '../../../machine/processes/adopted-processes.ts'
+import { resetInheritedScript } from '../../../machine/processes/own-process.ts'
 import {
   CONTAINER_MARK,
   markOf,
@@ -20,24 +20,24 @@ import {
   readStat,
   type Stat,
 } from '../../../machine/processes/process-table.ts'
-import { BASH, named } from '../../../machine/processes/program-name.ts'
+import { BASH, withArgv0 } from '../../../machine/processes/program-name.ts'
 import { signalTo } from '../../../machine/processes/signal-to.ts'
 import { pollWhile, Termination } from '../../../machine/processes/termination.ts'
 import { endedBySignal, exitedWith } from '../../../machine/processes/wait-status.ts'
 import { AgentGuard, type AgentGuardOptions } from '../../guard/agent-guard.ts'
 import {
-  forgetSurvival,
+  removeSurvival,
   isTerminating,
-  readEnd,
+  readExit,
   readPid,
   recordedContainers,
   type RecordedPid,
   recordMarking,
   recordSurvival,
   recordTerminating,
-  survivalOf,
+  survivalToken,
 } from '../../guard/container-records.ts'
-import type { RecordedEnd } from '../../guard/recorded-end.ts'
+import type { RecordedExit } from '../../guard/recorded-exit.ts'
 import type { ContainerLogger } from '../../logger/container-logger.ts'
 import { sandboxLogger } from '../../logger/sandbox-logger.ts'
 import { emptyPlan, type LaunchPlan } from '../../spec/launch-plan.ts'
@@ -48,10 +48,10 @@ import {
   type Entrance,
   type Launcher,
   NEVER,
-  processWithEnd,
+  processWithExit,
   type StartedProcess,
 } from '../launcher.ts'
-import { BECOME } from '../shell-lines.ts'
+import { EXEC_PROGRAM } from '../shell-lines.ts'
 import { type Exit, Spawner, type Started } from '../spawner.ts'
 import { posixScripts, PRELUDE_FAILED_STATUS } from './posix-script.ts'
 
@@ -84,7 +84,7 @@ export class PosixLauncher implements Launcher {
   readonly #alive = new Set<string>()
   readonly #table = new ProcessTable()
   readonly #adopted = new AdoptedProcesses()
-  readonly #scripts = posixScripts(settlingLines())
+  readonly #scripts = posixScripts(resetInheritedScript())
   #kills = new Map<number, KillSignal>()
   #sweep: NodeJS.Timeout | undefined
   #lastSweepMs = 0
@@ -123,16 +123,16 @@ export class PosixLauncher implements Launcher {
       // When the agent shuts down, it kills its containers. The task did not end by itself, so the exit is not reported.
       return this.#closed ? NEVER : this.#end(container, exit, spec.survives)
     })
-    return { ...processWithEnd(pid, ending), ...this.#spawner.attached(started, { spec, plan }) }
+    return { ...processWithExit(pid, ending), ...this.#spawner.attached(started, { spec, plan }) }
   }
 
-  #end(container: Container, { code, signal }: Exit, survives = false): RecordedEnd {
+  #end(container: Container, { code, signal }: Exit, survives = false): RecordedExit {
     const { id } = container
     this.#ended(container)
     const path = pidPath(this.#runtimeDir, id)
     // The first process removes its pid file when it gives up. If the program itself exits with that status, the file is still there.
     const hasGivenUp = code === PRELUDE_FAILED_STATUS && !existsSync(path)
-    const recorded = survives ? readEnd(this.#runtimeDir, id) : undefined
+    const recorded = survives ? readExit(this.#runtimeDir, id) : undefined
     this.#clear(id)
     if (hasGivenUp) {
       return { whyNeverRan: `failed to write the pid file ${path}` }
@@ -153,7 +153,7 @@ export class PosixLauncher implements Launcher {
   /** A program with the container's mark belongs to the container, and ends with it. */
   entrance(containerId: string, pid: number): Entrance | undefined {
     if (!this.#containers.has(pid)) return undefined
-    const front = [SHELL, '-c', settlingLines() + BECOME, 'sh']
+    const front = [SHELL, '-c', resetInheritedScript() + EXEC_PROGRAM, 'sh']
     return { front, env: { [CONTAINER_MARK]: markOf(this.#token, containerId) }, pid }
   }
 
@@ -161,12 +161,12 @@ export class PosixLauncher implements Launcher {
   async recover(known: ReadonlySet<string>): Promise<ReadonlyMap<string, LaunchedProcess>> {
     const found = new Map<string, LaunchedProcess>()
     for (const id of recordedContainers(this.#runtimeDir)) {
-      const isOurs = survivalOf(this.#runtimeDir, id) === this.#token
-      if (isOurs && !known.has(id)) forgetSurvival(this.#runtimeDir, id)
+      const isOurs = survivalToken(this.#runtimeDir, id) === this.#token
+      if (isOurs && !known.has(id)) removeSurvival(this.#runtimeDir, id)
       const record = readPid(this.#runtimeDir, id)
       if (record ? record.token !== this.#token : !isOurs) continue
       if (record && known.has(id)) found.set(id, this.#adopt(id, record))
-      else await this.#endUnknown(id, record)
+      else await this.#killOrphan(id, record)
     }
     return found
   }
@@ -180,39 +180,39 @@ export class PosixLauncher implements Launcher {
       container.termination = new Termination()
       container.termination.resume(this.pids(id, pid))
     }
-    const ending = async (): Promise<RecordedEnd> => {
+    const ending = async (): Promise<RecordedExit> => {
       await this.#adopted.ended(pid, start)
       await this.#awaitRemaining(container)
       // This agent is shutting down too: the next agent will report the exit.
       if (this.#closed) return NEVER
       this.#ended(container)
-      const end = readEnd(this.#runtimeDir, id)
+      const end = readExit(this.#runtimeDir, id)
       this.#clear(id)
       return end ?? { waitStatus: endedBySignal(constants.signals.SIGKILL) }
     }
-    return processWithEnd(pid, ending())
+    return processWithExit(pid, ending())
   }
 
   forget(containerId: string): void {
-    forgetSurvival(this.#runtimeDir, containerId)
+    removeSurvival(this.#runtimeDir, containerId)
     if (!this.#alive.has(containerId)) this.#clear(containerId)
   }
 
   /** Removes the records of a container that has exited. The records of a container that outlives agents stay until `forget`. */
   #clear(id: string): void {
-    if (survivalOf(this.#runtimeDir, id) === undefined) void this.#forget(id)
+    if (survivalToken(this.#runtimeDir, id) === undefined) void this.#removeRecords(id)
   }
 
   /** Kills a container that the agent no longer knows. A container that is still starting finds its record gone, and exits. */
-  async #endUnknown(id: string, record: RecordedPid | undefined): Promise<void> {
-    forgetSurvival(this.#runtimeDir, id)
+  async #killOrphan(id: string, record: RecordedPid | undefined): Promise<void> {
+    removeSurvival(this.#runtimeDir, id)
     const late = record ?? readPid(this.#runtimeDir, id)
-    if (late && lives(late.pid, late.start)) {
+    if (late && isRunningProcess(late.pid, late.start)) {
       this.#containers.set(late.pid, { id, pid: late.pid, signalled: new Map() })
-      killForGood(() => this.#membersOf([late.pid]))
+      stopAndKill(() => this.#membersOf([late.pid]))
       this.#containers.delete(late.pid)
     }
-    await this.#forget(id)
+    await this.#removeRecords(id)
   }
 
   /** After SIGTERM, waits for the processes that outlive the first one. */
@@ -232,7 +232,7 @@ export class PosixLauncher implements Launcher {
     this.#containers.delete(container.pid)
     this.#alive.delete(container.id)
     this.#kills.delete(container.pid)
-    this.#endRest(container)
+    this.#killRemaining(container)
   }
 
   killTree(pid: number, signal: KillSignal): void {
@@ -280,7 +280,7 @@ export class PosixLauncher implements Launcher {
       const env = { ...initially, [CONTAINER_MARK]: markOf(this.#token, spec.containerId) }
       return await this.#spawner.start({ spec, plan, command, env })
     } catch (error) {
-      void this.#forget(spec.containerId)
+      void this.#removeRecords(spec.containerId)
       throw error
     }
   }
@@ -293,20 +293,21 @@ export class PosixLauncher implements Launcher {
     if (spec.survives) {
       const lease = survivesPath(this.#runtimeDir, id)
       const record = [statusPath(this.#runtimeDir, id), pidFile, lease, this.#token]
-      return [SHELL, '-c', supervise, 'sh', ...record, ...prefix, ...named(spec)]
+      return [SHELL, '-c', supervise, 'sh', ...record, ...prefix, ...withArgv0(spec)]
     }
     const record = [pidFile, this.#guard.leasePath, this.#token]
     if (argv0 === undefined || argv0 === argv[0]) {
       return [SHELL, '-c', exec, 'sh', ...record, ...prefix, ...argv]
     }
-    if (prefix.length > 0) return [SHELL, '-c', exec, 'sh', ...record, ...prefix, ...named(spec)]
+    if (prefix.length > 0)
+      return [SHELL, '-c', exec, 'sh', ...record, ...prefix, ...withArgv0(spec)]
     // Without bash the program sees its path as its name, which is fine for nearly all programs.
     if (!existsSync(BASH)) return [SHELL, '-c', exec, 'sh', ...record, ...argv]
     return [BASH, '-c', execWithName, 'bash', ...record, argv0, ...argv]
   }
 
   /** Kills what the first process left in its process group, and the processes that an earlier kill had found below it. */
-  #endRest({ pid, start, signalled }: Container): void {
+  #killRemaining({ pid, start, signalled }: Container): void {
     if (!isPidReused({ pid, start })) signalTo(-pid, 'SIGKILL')
     for (const stat of signalled.values()) {
       if (stat.pid !== pid && readStat(stat.pid)?.start === stat.start)
@@ -326,11 +327,11 @@ export class PosixLauncher implements Launcher {
     this.#sweep = undefined
     if (this.#closed) return
     const startedAtMs = performance.now()
-    killForGood(() => this.#table.leftBehind(this.#token, id => this.#alive.has(id)))
+    stopAndKill(() => this.#table.leftBehind(this.#token, id => this.#alive.has(id)))
     this.#lastSweepMs = performance.now() - startedAtMs
   }
 
-  async #forget(containerId: string): Promise<void> {
+  async #removeRecords(containerId: string): Promise<void> {
     const directory = containerRuntimeDir(this.#runtimeDir, containerId)
     await rm(directory, { recursive: true, force: true }).catch((error: unknown) => {
       this.#log.warn({ directory, error }, 'failed to remove the runtime directory of a container')
@@ -350,7 +351,7 @@ export class PosixLauncher implements Launcher {
         recordTerminating(this.#runtimeDir, container.id)
       }
     }
-    if (deaths.length > 0) killForGood(() => this.#membersOf(deaths))
+    if (deaths.length > 0) stopAndKill(() => this.#membersOf(deaths))
     for (const pid of deaths) this.#containers.get(pid)!.termination = undefined
   }
 
@@ -397,7 +398,7 @@ function groupExists(group: number): boolean {
 }
 
 /** Sends SIGSTOP to all processes that `find` returns, and repeats until it finds no new ones. Then kills them: stopped processes cannot fork. */
-function killForGood(find: () => readonly Stat[]): void {
+function stopAndKill(find: () => readonly Stat[]): void {
   const stopped = new Set<number>()
   for (let isNew = true; isNew; ) {
     isNew = false

@@ -4,7 +4,7 @@
 // removes the lease and then looks for pid files (guard/guard-script.ts). So, whichever comes first, either the guard finds the process, or
 // the process finds that its agent is gone, and ends.
 
-import { BECOME, TELLS_SIGNALS, UNSET } from '../shell-lines.ts'
+import { EXEC_PROGRAM, REPORT_SIGNALS, UNSET } from '../shell-lines.ts'
 
 /** Exit status of a first process that could not write its pid file, or whose agent had just died. */
 export const PRELUDE_FAILED_STATUS = 125
@@ -38,16 +38,16 @@ export interface PosixScripts {
 
 /** `settling`: the result of `resetInheritedScript`. */
 export const posixScripts = (settling: string): PosixScripts => ({
-  exec: `${PRELUDE}${settling}${BECOME}`,
+  exec: `${PRELUDE}${settling}${EXEC_PROGRAM}`,
   execWithName: `${PRELUDE}${settling}name=$1
 shift
 ${UNSET}
 exec -a "$name" "$@"`,
   supervise: `status=$1
 shift
-${PRELUDE}${settling}${TELLS_SIGNALS}exec 3>&2 2>"$status"
+${PRELUDE}${settling}${REPORT_SIGNALS}exec 3>&2 2>"$status"
 trap '' HUP INT TERM
-( trap - HUP INT TERM; exec 2>&3 3>&-; ${BECOME} )
+( trap - HUP INT TERM; exec 2>&3 3>&-; ${EXEC_PROGRAM} )
 echo $? >&2
 `,
 })

@@ -1,12 +1,13 @@
 // The executables that are copied into containers with their own root file system.
 
 import t from 'tap'
-import { closed } from '../../../../../src/agent/containers/launchers/linux/closed-program.ts'
+import { patchExecutable } from '../../../../../src/agent/containers/launchers/linux/patch-executable.ts'
 import { PLAIN_PATH } from '../../../../../src/agent/containers/launchers/linux/mount-script.ts'
 import { linkingOf } from '../../../../../src/agent/containers/launchers/linux/toolbox.ts'
 
 t.test('patched executables refer to no file or library of an image', async t => {
-  const copy = (text: string): string => closed(Buffer.from(text, 'latin1')).toString('latin1')
+  const copy = (text: string): string =>
+    patchExecutable(Buffer.from(text, 'latin1')).toString('latin1')
   t.equal(copy('\xff/etc/passwd\0/etc/passwd\0'), '\xff/dev/null\0\0\0/dev/null\0\0\0')
   t.equal(copy('/etc/ld.so.preload\0'), `${'/dev/null'.padEnd(16, '\0')}ad\0`)
   t.equal(copy('/etc/nsswitch.co|nf'), `${'/dev/null'.padEnd(16, '\0')}|nf`, 'a path in pieces')
