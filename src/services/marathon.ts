@@ -256,7 +256,7 @@ export class Marathon extends Scheduler {
   }
 
   async #countAgents(): Promise<number | undefined> {
-    const { masterUrl: page } = this
+    const { masterPage: page } = this
     const count = page === undefined ? undefined : this.#options.countAgents?.(page)
     return count && this.resume(count.catch(() => undefined))
   }

@@ -119,7 +119,7 @@ t.test('unsupported keys are reported with their line', async t => {
   ])
   t.match(
     found.notes.find(({ line }) => line === 13),
-    { message: /is 'image' meant\?/ },
+    { message: /did you mean 'image'/ },
   )
 })
 
@@ -219,7 +219,7 @@ t.test('invalid files are rejected', async t => {
     ['', "the file has no 'services' key"],
     ['services: {}', 'no service to deploy'],
     ['services:\n  a: [', 'invalid YAML'],
-    ['a: 1\na: 2', "the key 'a' occurs twice"],
+    ['a: 1\na: 2', "duplicate key 'a'"],
     ['a: &a [*a]', "anchor '&a'"],
     ['services: 5', 'must be a mapping'],
     ['services: {a: {image: "${x"}}', "expected '}'"],

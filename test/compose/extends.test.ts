@@ -110,7 +110,7 @@ t.test('two services cannot share a local volume', async t => {
     volumes: ["data:/a"]
 volumes: {data: ${volume}}`
   const { notes } = read(source('{driver_opts: {size: 1g}}'))
-  t.match(notes, [{ line: 5, path: 'services.cron.volumes[0]', message: /the 'data' of 'app'/ }])
+  t.match(notes, [{ line: 5, path: 'services.cron.volumes[0]', message: /'data' with 'app'/ }])
   t.equal(notes.length, 1)
   t.strictSame(read(source('{driver: nfs}')).notes, [])
 })

@@ -43,7 +43,9 @@ t.test('values of the wrong form are refused', async t => {
 
 t.test('an unknown key gets a suggestion only if a known one is similar', async t => {
   const unknown = 'is an unknown key'
-  t.strictSame(sentences(service('image: x, portz: 1')), [`!portz ${unknown}; is 'ports' meant?`])
+  t.strictSame(sentences(service('image: x, portz: 1')), [
+    `!portz ${unknown}; did you mean 'ports'?`,
+  ])
   t.strictSame(sentences(service('image: x, qqqqqqqqq: 1')), [`!qqqqqqqqq ${unknown}`])
   t.strictSame(sentences(read('services: {web: {image: x}}\nqqqqqqqqq: 1')), [
     `!qqqqqqqqq ${unknown}`,
@@ -152,9 +154,9 @@ t.test('mounts that would lose data, or that agents do not have', async t => {
     one('"/a:/b:ro,cached", "/a:/c:ro,delegated,consistent"'),
     one('"/run/docker.sock:/run/docker.sock:rw"'),
     one('"/a:/b"', 'volumes[0] mounts /a of the host'),
-    one('"/a:/b:ro,z"', "volumes[0] is mounted without 'z'"),
-    one('/data', 'volumes[0] is in the container'),
-    one('{target: /data}', 'volumes[0] is in the container'),
+    one('"/a:/b:ro,z"', "volumes[0] is mounted without the option 'z'"),
+    one('/data', 'volumes[0] is an anonymous volume'),
+    one('{target: /data}', 'volumes[0] is an anonymous volume'),
     one('"/a:/b:ro:x"', '!volumes[0] must have the form'),
     one('"/a:b"', '!volumes[0] must have the form'),
     one('".:/b"', "!volumes[0] refers to the relative path '.'"),
@@ -162,8 +164,8 @@ t.test('mounts that would lose data, or that agents do not have', async t => {
     one('"a/b:/b"', "!volumes[0] refers to the relative path 'a/b'"),
     one('"a.b:/b"', "!volumes[0] refers to volume 'a.b', which is not declared"),
     one('{source: /a, target: b}', "!volumes[0] needs a 'target'"),
-    one('{type: bind, source: /a, target: /b}', 'volumes[0] is /a of whichever'),
-    one('{source: /a, target: /b, read_only: ~}', 'volumes[0] is /a of whichever'),
+    one('{type: bind, source: /a, target: /b}', 'volumes[0] mounts /a of the host'),
+    one('{source: /a, target: /b, read_only: ~}', 'volumes[0] mounts /a of the host'),
     one(
       '{source: /a, target: /b, read_only: true, bind: {}, volume: {}, consistency: []}',
       'volumes[0].bind has no effect',
@@ -208,11 +210,14 @@ t.test('unsupported dependencies are reported', async t => {
       '!depends_on.db.condition is not supported',
     ],
     ['depends_on: {none: {required: false}}'],
-    ['depends_on: {none: {required: true}}', "!depends_on.none needs 'none', which is not in the"],
+    [
+      'depends_on: {none: {required: true}}',
+      "!depends_on.none depends on 'none', which is not in the",
+    ],
     ['depends_on: [tool]', "!depends_on[0] depends on 'tool', which is not in an active profile"],
     ['links: [db]'],
     ['links: ["db:sql"]', "links[0] does not create the alias 'sql'"],
-    ['links: [none]', "!links[0] needs 'none'"],
+    ['links: [none]', "!links[0] depends on 'none'"],
   ]
   for (const [keys, ...notes] of cases) t.strictSame(notesOf(keys, notes), notes, keys)
 })
@@ -277,7 +282,7 @@ t.test('volumes, networks and other keys at the top of the file', async t => {
   ]
   for (const [keys, rest, ...notes] of cases)
     t.strictSame(beginnings(service(`image: x, ${keys}`, rest), notes), notes, `${keys} ${rest}`)
-  t.match(sentences(service('image: x', 'name: "_"'))[0], /^! the name of the project /)
+  t.match(sentences(service('image: x', 'name: "_"'))[0], /^! the project name /)
 })
 
 t.test('a service needs an image or a command', async t => {

@@ -82,7 +82,7 @@ t.test('YAML that cannot be read is named with its line', async t => {
     ['a: 1\nb: 2\n---\nc: 3', 2, /more than one document/],
     ['a: 1\nb: *c', 2, /anchor '&c'/],
     ['a: 1\n? [b]\n: 2', 2, /a key must be a string/],
-    ['a: 1\nb: 2\na: 3', 3, /'a' occurs twice/],
+    ['a: 1\nb: 2\na: 3', 3, /duplicate key 'a'/],
     ['a: 1\nb:\n  <<: 5', 3, /'<<' takes a mapping/],
     ['#'.repeat(1_000_001), 1, /longer than 1000000/],
   ]

@@ -69,7 +69,7 @@ t.test('a value with an interpolation error is empty', async t => {
   t.equal(expand(nested(10), lookup).text, 'x')
   const wrong = {
     [nested(11)]: 'variables are nested more than 10 deep',
-    '$C${B:-x': "a '${' has no '}'",
+    '$C${B:-x': "a '${' has no closing '}'",
     '${EMPTY:?}': 'the variable EMPTY must be set',
   }
   for (const [source, mistake] of Object.entries(wrong))

@@ -60,7 +60,7 @@ export class ApiBed {
           version: '1',
           leader: '[::1]:8080',
           flags,
-          masterUrl: this.masterPage,
+          masterUrl: this.masterUrl,
         }),
         commit: async () => void this.settle(),
         countAgents: async () => this.agentCount,

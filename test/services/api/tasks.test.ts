@@ -255,7 +255,7 @@ t.test('the queue reports declined offers with their reasons', async t => {
   })
   for (let i = 0; i < 10; i++) bed.offer(offerOf('small', { resources: 'cpus:1' }))
   t.equal((await entry('?embed=lastUnusedOffers')).lastUnusedOffers.length, 10)
-  bed.masterPage = undefined
+  bed.masterUrl = undefined
   t.match((await entry()).waitsFor, /\(no master is connected\)$/)
 })
 

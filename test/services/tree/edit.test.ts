@@ -296,11 +296,11 @@ t.test('an invalid selector is reported with what was expected', async t => {
   for (const [selector, message] of Object.entries(messages))
     t.equal(
       why(() => labelSelector(selector)),
-      `The label selector '${selector}' cannot be read: ${message}`,
+      `The label selector '${selector}' is invalid: ${message}`,
     )
   t.match(
     why(() => labelSelector('('.repeat(300))),
-    /'\({200}' cannot/,
+    /'\({200}' is invalid/,
   )
   t.equal(labelSelector('  a  ==  b  ')({ a: 'b' }), true)
 })
