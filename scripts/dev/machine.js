@@ -50,7 +50,7 @@ export async function machine(args) {
   const shellCommand = args.find(arg => arg.startsWith('--run='))?.slice('--run='.length)
   if (!shellCommand && (args.length === 0 || args.some(arg => arg.startsWith('--'))))
     throw new Failure(
-      'Name tests (npm run machine -- agent/isolators), or a command: --run=COMMAND',
+      'Name tests (npm run machine -- containers/isolators), or a command: --run=COMMAND',
     )
   const command = shellCommand ?? testCommand(select(args))
   checkPrograms()

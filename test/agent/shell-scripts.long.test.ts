@@ -52,7 +52,7 @@ function assembledScripts(): Script[] {
   const root = { path: '/root', sandbox: '/box', toolbox }
   const scriptIn = (command: readonly string[]): string => command[command.indexOf('-c') + 1]!
   const init = (more: Partial<LaunchPlan>, mounts: MountArgs[], isDirect = false): string => {
-    const paths = { sandbox: '/box', statusPath: '/status', leasePath: '/lease', doors: [] }
+    const paths = { sandbox: '/box', statusPath: '/status', leasePath: '/lease', joinFiles: [] }
     const plan = { ...emptyPlan(), ...more }
     return scriptIn(
       initCommand({ programs, plan, isDirect, mounts, front: [], argv: [], ...paths }),

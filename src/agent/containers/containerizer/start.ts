@@ -120,7 +120,7 @@ export async function startContainerizer(start: ContainerizerStart): Promise<Con
     runtimeDir,
     log,
     token,
-    doors: joinFiles,
+    joinFiles,
     ...(recoveryTimeoutMs !== undefined && { recoveryTimeoutMs }),
   }
   if (!linux) {

@@ -19,11 +19,11 @@ export type Helper = ChildProcessByStdio<Writable, Readable, null>
  */
 export function startHelper(
   name: string,
-  doors: readonly string[],
+  joinFiles: readonly string[],
   ...args: readonly string[]
 ): Helper {
   const words = [...NODE_FLAGS, programPath(`${name}.js`), ...args]
-  const [program, ...rest] = outsideService(doors, [process.execPath, ...words])
+  const [program, ...rest] = outsideService(joinFiles, [process.execPath, ...words])
   const helper = spawnPiped(program, rest, {
     cwd: '/',
     env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', UV_THREADPOOL_SIZE: '1' },

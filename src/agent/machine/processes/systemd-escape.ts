@@ -86,7 +86,10 @@ export function createEscapeCgroups({ isEnabled, root, log }: EscapeOptions): re
   })
   const { error } = runScript('exec mkdir -p "$@"', ...joinFiles.map(joinFile => dirname(joinFile)))
   if (error === undefined) {
-    log.info({ doors: joinFiles }, "tasks run outside the cgroup of the agent's systemd service")
+    log.info(
+      { join_files: joinFiles },
+      "tasks run outside the cgroup of the agent's systemd service",
+    )
     return joinFiles
   }
   const fields = { group: followed[0]?.group, error }

@@ -33,7 +33,7 @@ function scene(t: Test) {
     version: 2,
     has: () => true,
     create: () => {},
-    doors: () => [],
+    joinFiles: () => [],
     remove: () => true,
     roots: (controllers: readonly string[]) => controllers,
     of: (id: string, controller: string) => ({
@@ -80,7 +80,7 @@ t.test('passes the token and the recovery timeout to the guard', async t => {
   await start({ token: 'me', recoveryTimeoutMs: 7 })
   t.notOk('recoveryTimeoutMs' in guarded[0]!)
   t.match(guarded, [
-    { token: /./, doors: { length: 0 } },
+    { token: /./, joinFiles: { length: 0 } },
     { token: 'me', recoveryTimeoutMs: 7, runtimeDir: '/proc/none' },
   ])
   t.strictSame(log.records, [])

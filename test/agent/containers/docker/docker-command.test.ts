@@ -16,7 +16,7 @@ import { flagsOf } from '../../flags.ts'
 import { PretendedMachine, turns } from '../../pretended-machine.ts'
 
 t.test('containers are removed when due, fifty per command', async t => {
-  const { docker, clock, questions: queries, moments } = noting()
+  const { docker, clock, queries, moments } = noting()
   const log = collectingLogger()
   const removals = new Removals({ docker, queries, delayMs: 1_000, clock, log })
   const said = () =>
@@ -48,11 +48,11 @@ t.test('containers are removed when due, fifty per command', async t => {
 })
 
 t.test('queries about one container have a shorter timeout', async t => {
-  const { docker, questions } = noting()
+  const { docker, queries } = noting()
   const limits = () =>
     docker.asked.splice(0).map(({ words, options }) => [words.split(' ')[0], options?.timeoutMs])
   docker.answer = words => (words.startsWith('ps') ? { ...GOOD, stdout: 'mesos-b' } : BAD)
-  await questions.inspect('mesos-a')
+  await queries.inspect('mesos-a')
   t.strictSame(limits(), [
     ['inspect', 10_000],
     ['ps', 10_000],
@@ -61,10 +61,10 @@ t.test('queries about one container have a shorter timeout', async t => {
     ...(words.startsWith('ps') ? GOOD : BAD),
     stdout: words.startsWith('ps') ? 'mesos-b' : '\n',
   })
-  t.equal((await questions.inspectAll(['mesos-a'])).size, 0)
+  t.equal((await queries.inspectAll(['mesos-a'])).size, 0)
   t.strictSame(limits()[1], ['ps', undefined])
   docker.answer = () => ({ ...GOOD, stdout: '[]' })
-  await questions.inspectAll(Array.from({ length: 200 }, String))
+  await queries.inspectAll(Array.from({ length: 200 }, String))
   t.equal(limits().length, 1)
 })
 

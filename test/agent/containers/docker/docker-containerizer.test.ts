@@ -240,7 +240,7 @@ t.test('a slow start, with Docker unresponsive meanwhile, still succeeds', async
   void launching.then(() => (isThere = true))
   await p.clock.advance(5_000)
   const looks = p.docker.said('inspect').length
-  t.ok(looks >= 5 && looks <= 8, `${looks} questions in five seconds`)
+  t.ok(looks >= 5 && looks <= 8, `${looks} queries in five seconds`)
   p.docker.wrong.set('all', SILENT)
   await p.clock.advance(5_000)
   t.notOk(isThere)
@@ -396,7 +396,7 @@ t.test('the exit status is polled until Docker reports it', async t => {
   const warnings = p.log
     .messages('warn')
     .filter(text => text.startsWith('failed to get the exit status'))
-  t.ok(warnings.length >= 5 && warnings.length <= 7, `${warnings.length} questions in 30 s`)
+  t.ok(warnings.length >= 5 && warnings.length <= 7, `${warnings.length} queries in 30 s`)
   p.docker.wrong.clear()
   await p.clock.advance(5_000)
   t.equal(end.status, exitedWith(4))

@@ -8,10 +8,10 @@ import { stateOf } from '../../pretended-machine.ts'
 
 function ending(t: Test) {
   const all = container(t)
-  const { docker, questions, clock } = all
+  const { docker, queries, clock } = all
   const agent = { isClosed: false }
   const isClosed = (): boolean => agent.isClosed
-  const options = { docker: docker as never, questions, clock, log: silentLogger, isClosed }
+  const options = { docker: docker as never, queries, clock, log: silentLogger, isClosed }
   return { ...all, agent, ends: new DockerExits(options) }
 }
 

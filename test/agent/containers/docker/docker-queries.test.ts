@@ -34,7 +34,7 @@ const stateOf = (name: string, State: object = {}): object => ({
   Config: {},
 })
 
-/** A docker command that answers by its first argument, and its questions. */
+/** A docker command that answers by its first argument, and its queries. */
 function docker(answers: Readonly<Record<string, DockerResult | (() => DockerResult)>>) {
   const asked: string[] = []
   const run = async (args: readonly string[]): Promise<DockerResult> => {
@@ -42,7 +42,7 @@ function docker(answers: Readonly<Record<string, DockerResult | (() => DockerRes
     const answer = answers[args[0]!] ?? GONE
     return typeof answer === 'function' ? answer() : answer
   }
-  return { asked, run, questions: new DockerQueries({ run }, 'token') }
+  return { asked, run, queries: new DockerQueries({ run }, 'token') }
 }
 
 t.test(
@@ -50,21 +50,21 @@ t.test(
   async t => {
     const said = bad('Fehler: den Container gibt es nicht')
     const missing = docker({ inspect: said, ps: good('mesos-b\n') })
-    t.equal(await missing.questions.inspect('mesos-a'), undefined)
+    t.equal(await missing.queries.inspect('mesos-a'), undefined)
     const there = docker({ inspect: said, ps: good('mesos-a\n') })
-    await t.rejects(there.questions.inspect('mesos-a'), /gibt es nicht/, 'Docker could not tell')
+    await t.rejects(there.queries.inspect('mesos-a'), /gibt es nicht/, 'Docker could not tell')
     const silent = docker({ inspect: bad('Error: No such container: mesos-a') })
-    await t.rejects(silent.questions.inspect('mesos-a'), /Cannot connect/)
+    await t.rejects(silent.queries.inspect('mesos-a'), /Cannot connect/)
   },
 )
 
 t.test('a batch inspect tolerates a container that was just removed', async t => {
   const inspect = { ...bad('no'), stdout: JSON.stringify([stateOf('mesos-a')]) }
   const names = ['mesos-a', 'mesos-b']
-  const { questions } = docker({ inspect, ps: good('mesos-a\n') })
-  t.strictSame([...(await questions.inspectAll(names)).keys()], ['mesos-a'])
+  const { queries } = docker({ inspect, ps: good('mesos-a\n') })
+  t.strictSame([...(await queries.inspectAll(names)).keys()], ['mesos-a'])
   const other = docker({ inspect, ps: good('mesos-a\nmesos-b\n') })
-  await t.rejects(other.questions.inspectAll(names), /Failed to inspect Docker containers/)
+  await t.rejects(other.queries.inspectAll(names), /Failed to inspect Docker containers/)
 })
 
 t.test('the output of an exec is not mistaken for a Docker error', async t => {
@@ -87,7 +87,7 @@ t.test('the output of an exec is not mistaken for a Docker error', async t => {
 t.test('a task succeeds although one of its children was OOM-killed', async t => {
   const ended = async (ExitCode: number) => {
     const State = { Running: false, OOMKilled: true, Pid: 0, ExitCode }
-    const { run, questions: queries } = docker({
+    const { run, queries } = docker({
       inspect: good(JSON.stringify([stateOf('mesos-a', State)])),
     })
     const clock = new VirtualClock()
@@ -162,15 +162,15 @@ t.test('containers are inspected in batches, and only those of this agent', asyn
     sizes.push(some.length)
     return good(JSON.stringify(some.map(name => stateOf(name))))
   }
-  const questions = new DockerQueries({ run }, 'token')
-  t.strictSame([...(await questions.inspectAll(names)).keys()], names)
+  const queries = new DockerQueries({ run }, 'token')
+  t.strictSame([...(await queries.inspectAll(names)).keys()], names)
   t.strictSame(sizes, [200, 200, 1])
-  t.strictSame([...(await questions.inspectAll([])).keys()], [])
-  t.strictSame(await questions.left(['mesos-1', 'mesos-7']), ['mesos-1'])
-  const { asked: listed, questions: filtered } = docker({ ps: good('') })
+  t.strictSame([...(await queries.inspectAll([])).keys()], [])
+  t.strictSame(await queries.left(['mesos-1', 'mesos-7']), ['mesos-1'])
+  const { asked: listed, queries: filtered } = docker({ ps: good('') })
   t.strictSame(await filtered.names(), [])
   t.match(listed, [/--filter=label=mesos\.agent=token/])
-  const silent = docker({}).questions
+  const silent = docker({}).queries
   t.strictSame(await silent.left(['mesos-1']), ['mesos-1'], 'it may be there still')
   await t.rejects(silent.names(), { code: 'unavailable', message: /Cannot connect/ })
 })
@@ -179,11 +179,7 @@ t.test('a failed removal is retried', async t => {
   const clock = new VirtualClock()
   const says = [bad('mesos-b: nichts da; busy'), GONE, good('mesos-c\n')]
   const lists = [good('mesos-c\n'), GONE]
-  const {
-    asked,
-    run,
-    questions: queries,
-  } = docker({ rm: () => says.shift()!, ps: () => lists.shift()! })
+  const { asked, run, queries } = docker({ rm: () => says.shift()!, ps: () => lists.shift()! })
   const removals = new Removals({
     docker: { run },
     queries,

@@ -38,7 +38,7 @@ export function noting() {
   /** The moments of the commands that begin so, since the last question. */
   const moments = (start = ''): number[] =>
     docker.asked.splice(0).flatMap(({ atMs, words }) => (words.startsWith(start) ? atMs : []))
-  return { clock, docker, moments, questions: new DockerQueries(docker, 'token') }
+  return { clock, docker, moments, queries: new DockerQueries(docker, 'token') }
 }
 
 /** A container whose group has these processes. */

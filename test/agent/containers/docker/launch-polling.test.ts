@@ -9,7 +9,7 @@ import { turns } from '../../pretended-machine.ts'
 
 /** A containerizer whose parts only note what they are told. */
 function containerizer() {
-  const { docker, clock, moments, questions } = noting()
+  const { docker, clock, moments, queries } = noting()
   const told: string[] = []
   const part = (name: string, answers: Record<string, unknown> = {}) =>
     new Proxy(
@@ -44,7 +44,7 @@ function containerizer() {
     ...parts,
     inner,
     docker,
-    questions,
+    queries,
     isolators: [],
     settings: SETTINGS,
     killsOrphans: true,

@@ -475,7 +475,7 @@ t.test("a task's log settings reach the logger, not the environment of docker", 
       },
     },
     docker: { words: ['docker'], env: { PATH: '/bin' }, run: async () => ({ ok: true }) },
-    pulls: { have: async () => {} },
+    pulls: { ensure: async () => {} },
     records: {
       add: () => {},
       remove: () => {},

@@ -225,9 +225,9 @@ t.test('a log writer that exits is restarted, with a delay after an early exit',
 
 t.test('shutdown waits half a second for the log writer', async t => {
   const { machine, start, writer, time, log } = agentSide(t)
-  const doors = [`${machine.top}/groups/outlives.agent/tasks`]
-  const idle = await start([], { doors })
-  t.ok(writer().argv.includes(doors[0]!), 'the log writer leaves the service')
+  const joinFiles = [`${machine.top}/groups/outlives.agent/tasks`]
+  const idle = await start([], { joinFiles })
+  t.ok(writer().argv.includes(joinFiles[0]!), 'the log writer leaves the service')
   const closing = idle.close()
   t.ok(writer().stdin.writableEnded)
   t.equal(await stateOf(closing), 'pending')

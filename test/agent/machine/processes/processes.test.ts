@@ -330,7 +330,7 @@ t.test('only root starts programs at the usual priority, and keeps its own', asy
 t.test("processes leave the service's cgroup in every hierarchy that systemd tracks", async t => {
   const machine = new PretendedMachine(t, { closed: '' })
   const log = collectingLogger()
-  const doors = (v1: string, own = '10:name=systemd:/a.service\n0::/a.service\n') => {
+  const joinFiles = (v1: string, own = '10:name=systemd:/a.service\n0::/a.service\n') => {
     machine.show('/proc/self/cgroup', own)
     const mounts = [
       `1 0 0:1 / /other rw - tmpfs tmpfs name=systemd`,
@@ -343,14 +343,14 @@ t.test("processes leave the service's cgroup in every hierarchy that systemd tra
       it.slice(machine.top.length),
     )
   }
-  t.strictSame([doors('v1', '0::/\n'), log.records], [[], []])
-  t.strictSame(doors('v1'), [
+  t.strictSame([joinFiles('v1', '0::/\n'), log.records], [[], []])
+  t.strictSame(joinFiles('v1'), [
     '/v1/mesos/outlives.agent/tasks',
     '/v2/mesos/outlives.agent/cgroup.procs',
   ])
   t.ok(existsSync(`${machine.top}/v1/mesos/outlives.agent`))
   t.strictSame(createEscapeCgroups({ isEnabled: false, root: 'mesos', log }), [])
-  t.strictSame(doors('closed'), [])
+  t.strictSame(joinFiles('closed'), [])
   t.match(log.records, [{ message: /run outside/ }, { fields: { group: '/a.service' } }])
   t.strictSame(serviceCgroups('x0::/a\n', '', '3 0 0:3 / /v2 rw - cgroup2 cgroup2 rw'), [])
 })

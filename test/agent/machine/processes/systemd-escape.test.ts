@@ -90,7 +90,7 @@ t.test("only the agent and its cgroup shell are in its service's cgroup", skipHe
 
 t.test('with --no-systemd_enable_support nothing leaves the cgroup', skipHere, async t => {
   becomeService(t)
-  const wanted = { isWanted: false, root: `mesos_test_${process.pid}`, log: silentLogger }
+  const wanted = { isEnabled: false, root: `mesos_test_${process.pid}`, log: silentLogger }
   t.strictSame(createEscapeCgroups(wanted), [])
 })
 

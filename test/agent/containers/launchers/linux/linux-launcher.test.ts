@@ -34,14 +34,14 @@ function place(t: Test, destroyTimeoutMs = 60_000) {
   const guard = {
     runtimeDir,
     token,
-    doors: [],
+    joinFiles: [],
     isClosed: false,
     leasePath: `${top}/lease`,
     close: async () => {},
   }
   const tree = {
     directories: (id: string) => [`/groups/${id}`],
-    doors: () => [],
+    joinFiles: () => [],
     close: async () => {},
     create: async (id: string) => void done.push(`create ${id}`),
     members: async (id: string) => members.get(id) ?? [],

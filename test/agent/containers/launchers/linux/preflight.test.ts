@@ -66,10 +66,10 @@ t.test('an agent in a container with cgroups v2 vacates its own cgroup', skipV2,
 const HANDED = 'cgroup.subtree_control'
 
 t.test('the preflight check runs the cgroups isolators, and gives advice on failure', async t => {
-  const { time, top } = new PretendedMachine(t, { door: '' })
+  const { time, top } = new PretendedMachine(t, { joinFile: '' })
   const asked: unknown[] = []
-  let [busy, door] = [0, `${top}/door`]
-  const tree = { create: () => {}, doors: () => [door], remove: () => busy-- <= 0 }
+  let [busy, joinFile] = [0, `${top}/joinFile`]
+  const tree = { create: () => {}, joinFiles: () => [joinFile], remove: () => busy-- <= 0 }
   const trial = (...isolators: Isolator[]) =>
     checkCgroups(tree as unknown as CgroupTree, [], isolators)
   const noting = (name: Isolator['name']): Isolator => ({
@@ -80,7 +80,7 @@ t.test('the preflight check runs the cgroups isolators, and gives advice on fail
   const containerId = `agent.trial.${process.pid}`
   const resources = { cpus: 0.1, memMb: 32 }
   t.strictSame(asked, [['cgroups/mem', { containerId, resources, limits: {} }]])
-  t.equal(readFileSync(door, 'utf8'), '0\n')
+  t.equal(readFileSync(joinFile, 'utf8'), '0\n')
 
   const failing = (why: string) =>
     trial({ name: 'cgroups/mem', prepare: () => Promise.reject(new Error(why)) })
@@ -89,7 +89,7 @@ t.test('the preflight check runs the cgroups isolators, and gives advice on fail
     code: 'not_permitted',
     hint: /^A cgroup that must be empty/,
   })
-  mkdirSync((door = `${top}/closed`))
+  mkdirSync((joinFile = `${top}/closed`))
   await t.rejects(trial(), { code: 'not_permitted', hint: /^Remove the isolator/ })
 
   for (const [tries, waitedMs] of [

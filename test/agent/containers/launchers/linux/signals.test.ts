@@ -44,7 +44,7 @@ function place(t: Test, destroyTimeoutMs = 60_000) {
   const guard = {
     runtimeDir,
     token: TOKEN,
-    doors: [],
+    joinFiles: [],
     isClosed: false,
     leasePath: '/lease',
     close: async () => void (guard.isClosed = true),
@@ -53,7 +53,7 @@ function place(t: Test, destroyTimeoutMs = 60_000) {
     isBusy: false,
     close: async () => {},
     directories: () => [],
-    doors: (id: string) => [`/groups/${id}`],
+    joinFiles: (id: string) => [`/groups/${id}`],
     create: async () => {},
     members: async (id: string) => {
       looks.push(machine.time.nowMs)

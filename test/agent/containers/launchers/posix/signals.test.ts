@@ -108,8 +108,8 @@ t.test('a guard that exits is restarted, unless it exits immediately', async t =
 
 t.test('a guard is not restarted at shutdown', async t => {
   const { machine, time, start, guards, log } = guarded(t)
-  const doors = [`${machine.top}/groups/outlives.agent/tasks`]
-  const guard = await start({ doors })
+  const joinFiles = [`${machine.top}/groups/outlives.agent/tasks`]
+  const guard = await start({ joinFiles })
   const outside = `${machine.top}/groups/outlives.agent\n${machine.top}/groups\n`
   t.equal(readFileSync(guard.leasePath, 'utf8'), `${process.pid} ${START}\n${outside}`)
   await time.pass(5_000)
