@@ -1,23 +1,23 @@
-// The JSON that commands print for programs: all that the master says about the things that they list, and nothing else.
+// The --json output of commands.
 
-import t from 'tap'
-import * as agents from '../../src/cli/operator/agents.ts'
-import { actorsCommand } from '../../src/cli/operator/actors.ts'
-import * as frameworks from '../../src/cli/operator/frameworks.ts'
-import { holdingsCommand } from '../../src/cli/operator/holdings.ts'
-import * as maintenance from '../../src/cli/operator/maintenance.ts'
-import { rolesCommand } from '../../src/cli/operator/roles.ts'
-import { weightCommand } from '../../src/cli/operator/quota.ts'
-import * as volumes from '../../src/cli/volumes/list.ts'
+import t, { type Test } from 'tap'
 import { COMMANDS } from '../../src/cli/commands.ts'
-import { JsonLines } from '../../src/cli/shell/json-lines.ts'
-import { stateCommand } from '../../src/cli/operator/state.ts'
-import { giveBackCommand } from '../../src/cli/operator/holdings.ts'
-import * as reservations from '../../src/cli/operator/reservations.ts'
+import { actorsCommand } from '../../src/cli/operator/actors.ts'
+import * as agents from '../../src/cli/operator/agents.ts'
 import * as service from '../../src/cli/operator/drain-commands.ts'
+import * as frameworks from '../../src/cli/operator/frameworks.ts'
+import { holdingsCommand, giveBackCommand } from '../../src/cli/operator/holdings.ts'
+import * as maintenance from '../../src/cli/operator/maintenance.ts'
+import { weightCommand } from '../../src/cli/operator/quota.ts'
+import * as reservations from '../../src/cli/operator/reservations.ts'
+import { resolveCommand } from '../../src/cli/operator/resolve.ts'
+import { rolesCommand } from '../../src/cli/operator/roles.ts'
+import { stateCommand } from '../../src/cli/operator/state.ts'
+import { whyCommand } from '../../src/cli/operator/why.ts'
 import { killCommand } from '../../src/cli/task/kill.ts'
-import { answeringMaster } from './answering-master.ts'
-import { commandsHere } from './here.ts'
+import * as volumes from '../../src/cli/volumes/list.ts'
+import { answeringMaster, Refused } from './answering-master.ts'
+import { jsonLines, printed, type Script, scripted } from './scripted.ts'
 
 const holding = (role: string, more: object = {}) => ({
   agent_id: 'S1',
@@ -70,7 +70,7 @@ const ANSWERS = {
   '/__processes__?id=none': [],
 }
 
-t.test('lists for programs', async t => {
+t.test('list commands print all fields that the master returns', async t => {
   const master = await answeringMaster(t, { ...ANSWERS })
   const { holdings, giving_back } = ANSWERS['/holdings']
   const { rows } = ANSWERS['/list/frameworks']
@@ -98,7 +98,7 @@ t.test('lists for programs', async t => {
   }
 })
 
-t.test('a plan is answered with the whole schedule, in which a host stands once', async t => {
+t.test('maintenance schedule prints the whole schedule, with each host once', async t => {
   const master = await answeringMaster(t, { ...ANSWERS })
   const planned = await master.run(
     ...([maintenance.scheduleCommand, 'other', '--json', '--from=2026-12-24 22:00Z'] as const),
@@ -110,7 +110,7 @@ t.test('a plan is answered with the whole schedule, in which a host stands once'
   t.strictSame(JSON.parse(String(again)), [])
 })
 
-t.test('all commands take --json but those that pass on bytes, or print a program', async t => {
+t.test('every command has --json, except those that stream bytes or print a script', async t => {
   const without = []
   for (const [name, { load }] of Object.entries(COMMANDS)) {
     if (!('json' in (await load()).flags)) without.push(name)
@@ -118,7 +118,7 @@ t.test('all commands take --json but those that pass on bytes, or print a progra
   t.strictSame(without, ['task exec', 'task attach', 'cat', 'volume backup', 'completion'])
 })
 
-t.test('what was done, for programs', async t => {
+t.test('mutating commands print their result on one line', async t => {
   const task = { id: 'web.1', name: 'web', state: 'TASK_RUNNING', framework_id: 'F1' }
   const reserved = {
     name: 'cpus',
@@ -174,38 +174,7 @@ t.test('what was done, for programs', async t => {
   t.strictSame(await done(giveBackCommand, 'eng'), given)
 })
 
-t.test('what a task writes, an object a line', async t => {
-  const { run } = commandsHere(t)
-  const out = await run({
-    name: 'x',
-    summary: '',
-    flags: {},
-    run: async () => {
-      const lines = new JsonLines()
-      const [one, two] = ['stdout', 'stderr'].map(file => lines.printer(file))
-      await one!(Buffer.from('a\nb'))
-      await two!(Buffer.from('"x"\n\n'))
-      await one!(Buffer.from('c\nlast'))
-      await two!(Buffer.alloc(70_000, 'y'))
-      lines.end()
-      return 0
-    },
-  })
-  const said = String(out)
-    .trimEnd()
-    .split('\n')
-    .map(line => JSON.parse(line))
-  t.strictSame(said, [
-    { file: 'stdout', line: 'a' },
-    { file: 'stderr', line: '"x"' },
-    { file: 'stderr', line: '' },
-    { file: 'stdout', line: 'bc' },
-    { file: 'stderr', line: 'y'.repeat(70_000) },
-    { file: 'stdout', line: 'last' },
-  ])
-})
-
-t.test('lists of nothing say so', async t => {
+t.test('empty lists print a message or only the header', async t => {
   const master = await answeringMaster(t, {
     '/holdings': { holdings: [], giving_back: [] },
     '/list/agents': { total: 0, rows: [] },
@@ -216,7 +185,7 @@ t.test('lists of nothing say so', async t => {
   t.equal(await master.run(frameworks.listCommand), 'ID  Active  Hostname  Name\n')
 })
 
-t.test('the actors of a process, or one of them', async t => {
+t.test('mesos actors lists all actors of a process, or one', async t => {
   const master = await answeringMaster(t, {
     ...ANSWERS,
     '/__processes__?id=slave(1)': [{ id: 'slave(1)', events: [], recent: [] }],
@@ -234,4 +203,64 @@ t.test('the actors of a process, or one of them', async t => {
     message: `There is no actor 'none' at ${master.address}.`,
   })
   t.match(await master.run(actorsCommand, '--address=x'), [/'x' is not host:port/])
+})
+
+const AGENT = { id: 'M-S1', hostname: 'host', pid: 'slave(1)@10.0.0.1:5051', active: true }
+const heldVolume = (volume: string, more: object = {}) => ({
+  agent_id: 'M-S1',
+  hostname: 'host',
+  role: 'eng',
+  static: false,
+  in_use: false,
+  volume,
+  ...more,
+})
+const disk = {
+  name: 'disk',
+  type: 'SCALAR',
+  scalar: { value: 9 },
+  reservations: [{ type: 'DYNAMIC', role: 'eng' }],
+}
+
+const scriptedMaster = (t: Test, script: Script = {}) => {
+  const holdings = { holdings: [heldVolume('db'), heldVolume('db-old')], giving_back: [] }
+  let isDestroyed = false
+  return scripted(t, ['master'], {
+    'GET /operations': () => ((isDestroyed = true), { operations: [] }),
+    'GET /leader': { leading: true },
+    'GET /master/health': '',
+    'GET /slaves': { slaves: [{ ...AGENT, reserved_resources_full: { eng: [disk] } }] },
+    'GET /holdings': () => {
+      const answer = isDestroyed ? { ...holdings, holdings: [] } : holdings
+      isDestroyed = false
+      return answer
+    },
+    'GET /frameworks': {
+      frameworks: [
+        { id: 'F0', name: 'other', active: true },
+        { id: 'F1', name: 'web', active: true, tasks: [{}] },
+      ],
+    },
+    'POST /api/v1': '',
+    ...script,
+  })
+}
+
+t.test("actors, resolve and why pass on the master's responses", async t => {
+  const served = { type: 'MESSAGE', name: 'ping', from: 'a@h:1', count: 2, first: 'x', last: 'y' }
+  const actors = [
+    { id: 'master', events: [{ type: 'MESSAGE', name: 'pong', more: 1 }], recent: [served] },
+  ]
+  const { told, address } = await scriptedMaster(t, {
+    'GET /__processes__': actors,
+    'GET /why': new Refused(404, 'No such role.\n'),
+    'GET /why?role=closed': new Refused(403, 'No'),
+  })
+  t.strictSame(await told(actorsCommand, '--json'), printed(jsonLines(actors)))
+  t.strictSame(await told(resolveCommand, '--json'), printed(jsonLines({ master: address })))
+  t.equal(await told(whyCommand, '--role=x'), 'not_found: No such role.')
+  t.equal(
+    await told(whyCommand, '--role=closed', '--json'),
+    `unavailable: ${address} returned HTTP 403: No`,
+  )
 })

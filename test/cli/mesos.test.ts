@@ -1,4 +1,4 @@
-// The command mesos: names of commands, help, refusals, and programs that are commands, too.
+// The mesos command: dispatch, help and usage errors.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -21,7 +21,7 @@ const commands = new OneProcess('mesos', { PATH, MESOS_CLI_CONFIG: join(dir, 'co
 t.teardown(() => commands.close())
 const mesos = (...args: readonly string[]) => commands.run(...args)
 
-t.test('the list of all commands', async t => {
+t.test('help lists all commands and executables', async t => {
   const { status, out, err } = await mesos('help')
   t.strictSame([status, err], [0, ''])
   t.strictSame(await mesos('--help'), { status, out, err })
@@ -48,7 +48,7 @@ t.test('the list of all commands', async t => {
 const refused = (err: string) => ({ status: 1, out: '', err })
 const printed = (out: string) => ({ status: 0, out, err: '' })
 
-t.test('commands of two words have a list of their own', async t => {
+t.test('a command group has its own help', async t => {
   const entries = Object.entries(COMMANDS).filter(([name]) => name.startsWith('agent '))
   const rows = entries.map(([name, { summary }]) => `  ${name.slice(6).padEnd(12)}${summary}\n`)
   const usage = `Usage: mesos agent <command> [flags] [arguments]
@@ -70,7 +70,7 @@ Run 'mesos agent <command> --help' for details.
   )
 })
 
-t.test('a name that is no command', async t => {
+t.test('an unknown command is rejected with a suggestion', async t => {
   const none = (name: string, hint = '') =>
     refused(`'${name}' is not a valid command (or cannot be found).${hint}\nTry 'mesos help'.\n`)
   t.strictSame(await mesos('qqqqqq'), none('qqqqqq'))
@@ -81,7 +81,7 @@ t.test('a name that is no command', async t => {
   t.strictSame(await mesos('--version'), printed(`mesos ${VERSION_TEXT}\n`))
 })
 
-t.test('programs on the PATH are commands', async t => {
+t.test('executables on the PATH run as subcommands', async t => {
   const ended = (status: number) => ({ status, out: '', err: '' })
   t.strictSame(await mesos('hello', '--well'), ended(0))
   t.strictSame(await mesos('hello', 'x'), ended(1))
@@ -93,7 +93,7 @@ t.test('programs on the PATH are commands', async t => {
   t.match(await mesos('task', 'lst'), refused("mesos task: unknown command 'lst'"))
 })
 
-t.test('a command says its version and its help, and all that is wrong with its flags', async t => {
+t.test('a command prints its version, its help, and all flag errors', async t => {
   t.strictSame(await mesos('config', '--version'), printed(`mesos config ${VERSION_TEXT}\n`))
   const help = await mesos('config', 'show', '--help')
   t.match(help, { status: 0, out: /^Usage: mesos config show \[flags\]\n\nPrint the /, err: /^$/ })
@@ -122,7 +122,7 @@ Try 'mesos completion --help'.
   })
 })
 
-t.test('a shell is told what may come next', async t => {
+t.test('__autocomplete__ prints the candidates for the next word', async t => {
   // The answer must be quick, and a command is loaded only once.
   await mesos('role', 'list', '--help')
   const next = async (...words: string[]) => (await mesos('__autocomplete__', ...words)).out
@@ -133,7 +133,7 @@ t.test('a shell is told what may come next', async t => {
   t.equal(await next('x', 'none', 'x'), 'default\n\n')
 })
 
-t.test('where settings come from, without secrets', async t => {
+t.test('mesos config shows the source of each setting, without secrets', async t => {
   const path = join(dir, 'config')
   const row = (name: string, value: string, from: string) => ({ name, value, from })
   const settings = async () => JSON.parse((await mesos('config', '--json')).out)

@@ -1,21 +1,54 @@
-// Arguments and flags of the released commands for operators: none vanishes, or changes its kind or its default.
+// Compatibility of released commands, and validation of their arguments.
 
 import t from 'tap'
-import type { AnyCommand } from '../../src/cli/shell/main.ts'
 import { parseFlags } from '../../src/base/flags.ts'
+import { candidates } from '../../src/cli/autocomplete.ts'
 import { COMMANDS } from '../../src/cli/commands.ts'
-import { psCommand } from '../../src/cli/task/usage/ps.ts'
-import { topCommand } from '../../src/cli/task/usage/top.ts'
-import { actorsCommand } from '../../src/cli/operator/actors.ts'
-import { scheduleCommand } from '../../src/cli/operator/maintenance.ts'
-import { quotaCommand } from '../../src/cli/operator/quota.ts'
-import { LOG_COMMANDS } from './subcommands-of-log.ts'
-import { errorsOf } from './running.ts'
 import { restoreCommand } from '../../src/cli/log/backup/restore.ts'
 import { benchmarkCommand } from '../../src/cli/log/benchmark/benchmark.ts'
 import { readCommand } from '../../src/cli/log/look/read.ts'
 import { replayCommand } from '../../src/cli/log/look/replay.ts'
 import { relocateCommand } from '../../src/cli/log/replica/relocate.ts'
+import { actorsCommand } from '../../src/cli/operator/actors.ts'
+import { scheduleCommand } from '../../src/cli/operator/maintenance.ts'
+import { quotaCommand, weightCommand } from '../../src/cli/operator/quota.ts'
+import type { AnyCommand } from '../../src/cli/shell/main.ts'
+import { psCommand } from '../../src/cli/task/usage/ps.ts'
+import { topCommand } from '../../src/cli/task/usage/top.ts'
+import { errorsOf } from './running.ts'
+import { LOG_COMMANDS } from './subcommands-of-log.ts'
+
+t.test('commands report their missing arguments', async t => {
+  for (const [names, ...needed] of [
+    ['task inspect,task kill,task attach', 'TASK'],
+    ['task exec', 'TASK', 'COMMAND'],
+    ['task logs,ls,cat,tail,find', 'Missing argument TASK'],
+    ['framework inspect,framework teardown', 'FRAMEWORK'],
+    ['agent inspect,agent gone,drain,deactivate,reactivate', 'AGENT'],
+    ['maintenance start,maintenance stop', 'HOST'],
+    ['reserve', 'AGENT', 'ROLE', 'RESOURCES'],
+    ['unreserve', 'AGENT', 'ROLE'],
+    ['volume create', 'AGENT', 'ROLE', 'ID', 'SIZE'],
+    ['volume destroy', 'VOLUME'],
+    ['volume backup', 'VOLUME'],
+    ['volume restore', 'VOLUME'],
+    ['volume attach', 'VOLUME'],
+    ['give-back', 'ROLE'],
+    ['scp', 'DIRECTORY'],
+    ['completion', 'SHELL'],
+  ] as const) {
+    for (const name of names.split(','))
+      t.match(
+        errorsOf(await COMMANDS[name]!.load()),
+        { ...(needed as object), length: needed.length },
+        name,
+      )
+  }
+  t.strictSame(await candidates('', ['completion'], COMMANDS, []), ['bash', 'zsh', 'fish'])
+  for (const argv of ['--remove', '--force', '--lend=no'])
+    t.strictSame(errorsOf(quotaCommand, argv), ['Missing argument ROLE.'])
+  t.match(errorsOf(weightCommand, 'eng', 'Infinity'), ['is not a valid weight'])
+})
 
 /** The flags of all commands that ask masters. */
 const CLIENT =
@@ -120,7 +153,7 @@ function wordsOf({ positionals = [], short = {}, flags }: AnyCommand): readonly 
   ]
 }
 
-t.test('released commands take what they took', async t => {
+t.test('released commands keep their arguments, flags and defaults', async t => {
   const commands = new Map(LOG_COMMANDS.map(command => [command.name, command]))
   for (const [name, { load }] of Object.entries(COMMANDS)) {
     const command = await load()
@@ -145,7 +178,7 @@ t.test('released commands take what they took', async t => {
   }
 })
 
-t.test('values that no command can use are refused before it asks anybody', async t => {
+t.test('invalid values are rejected before any request', async t => {
   const address = "'x' is not host:port."
   for (const [command, argv, said] of [
     [psCommand, ['--master=a:b:c'], "'a:b:c' is not the address of a master, host:port"],
@@ -171,7 +204,7 @@ t.test('values that no command can use are refused before it asks anybody', asyn
   }
 })
 
-t.test('a secret stays one, and its file should be read by nobody else', async t => {
+t.test('secrets are hidden, and a world-readable secret file causes a warning', async t => {
   const read = (argv: readonly string[], isPublic = false) =>
     parseFlags(psCommand.flags, { argv, env: {}, readFile: () => 's', isPublic: () => isPublic })
   t.match(read(['--secret=file:///s']), { ok: true, values: { secret: 's' }, warnings: [] })

@@ -1,7 +1,7 @@
-// Files that are read while they are rotated.
+// Following files across rotations.
 
 import t from 'tap'
-import { Follower, type ReadFile } from '../../../src/cli/client/follower.ts'
+import { Follower, type ReadFile, outputPath } from '../../../src/cli/client/follower.ts'
 
 const lines = (from: number, to: number): string =>
   Array.from({ length: to - from }, (_, i) => `line ${from + i}\n`).join('')
@@ -24,7 +24,7 @@ function log(keep: number, ...initial: string[]) {
   })
 }
 
-t.test('the last lines reach into rotated files', async t => {
+t.test('the last lines extend into rotated files', async t => {
   const last = async (count: number | undefined, ...files: string[]): Promise<string> => {
     const file = log(9, ...files)
     await file.follower.catchUp(await file.follower.seek(count))
@@ -61,7 +61,7 @@ t.test('a rotation between any two reads loses and repeats nothing', async t => 
   }
 })
 
-t.test('a rotation during the search for the last lines starts it again', async t => {
+t.test('a rotation during a seek restarts it', async t => {
   for (let at = 1; at < 8; at++) {
     const file = log(9, lines(4, 6), lines(0, 4))
     let reads = 0
@@ -71,7 +71,7 @@ t.test('a rotation during the search for the last lines starts it again', async 
   }
 })
 
-t.test('a file that was empty, or has only equal lines, is found again', async t => {
+t.test('an empty or repetitive file is found again after a rotation', async t => {
   const file = log(1, '', 'old\n')
   await file.follower.seek(0)
   for (let n = 0; n < 3; n++) {
@@ -84,7 +84,7 @@ t.test('a file that was empty, or has only equal lines, is found again', async t
   t.strictSame([file.seen, file.gaps], ['y\n'.repeat(11), 0])
 })
 
-t.test('output that is gone is reported, and what is left is printed', async t => {
+t.test('lost output is reported, and the remainder is printed', async t => {
   const file = log(1, 'a\n', 'old\n')
   await file.follower.seek(1)
   await file.follower.catchUp()
@@ -99,7 +99,7 @@ t.test('output that is gone is reported, and what is left is printed', async t =
   t.equal(file.gaps, 2, 'a missing file is waited for')
 })
 
-t.test('a name that is missing during a rotation is no gap', async t => {
+t.test('a file that is missing during a rotation is not a gap', async t => {
   const file = log(9, 'a\n')
   await file.follower.catchUp()
   file.files = Object.assign([], { 0: 'c\n', 2: 'a\nb\n' })
@@ -107,4 +107,31 @@ t.test('a name that is missing during a rotation is no gap', async t => {
   file.beforeRead = () => void (++reads === 4 && (file.files = ['d\n', 'c\n', 'a\nb\n']))
   await file.follower.catchUp()
   t.strictSame([file.seen, file.gaps], ['a\nb\nc\nd\n', 0])
+})
+
+t.test('binary output is followed in bounded chunks', async t => {
+  let file: Buffer | undefined
+  const asked: number[] = []
+  let printed = Buffer.alloc(0)
+  const follower = new Follower(
+    outputPath('F', 'E', 'stdout'),
+    async (path, offset, lengthBytes) => {
+      if (!file || path !== '/frameworks/F/executors/E/runs/latest/stdout') return undefined
+      if (offset < 0) return { offset: file.length, data: '' }
+      asked.push(lengthBytes)
+      return { offset, data: file.subarray(offset, offset + lengthBytes).toString('base64') }
+    },
+    bytes => (printed = Buffer.concat([printed, bytes])),
+  )
+  await follower.catchUp()
+  t.equal(printed.length, 0, 'no file yet')
+  file = Buffer.from([0x61, 0x00, 0xff, 0xfe])
+  await follower.catchUp()
+  t.strictSame(printed, file, 'whatever bytes they are')
+  file = Buffer.concat([file, Buffer.from('b'.repeat(100_000))])
+  await Promise.all([follower.catchUp(), follower.catchUp()])
+  t.ok(printed.equals(file))
+  t.ok(Math.max(...asked) <= 64 * 1024, 'never more at once than an agent gives')
+  await follower.catchUp()
+  t.equal(printed.length, file.length)
 })

@@ -1,10 +1,37 @@
-// What plans and lists say about changes and failures.
+// Differences between two definitions of an app.
 
 import t from 'tap'
-import * as v from 'valibot'
-import { App } from '../../../src/cli/services/api.ts'
 import { changesBetween } from '../../../src/cli/services/differences.ts'
-import { stateText } from '../../../src/cli/services/status.ts'
+
+const [V0, V1] = ['2026-01-01', '2026-02-01'] as const
+
+t.test('changes show their values, unless they may be secrets', async t => {
+  const long = 'x'.repeat(40)
+  for (const [before, after, ...expected] of [
+    [{ a: 1, b: true }, { b: false, c: 'x' }, 'a 1 → -', 'b true → false', 'c - → x'],
+    [{ a: '' }, { a: long }, `a  → ${long}`],
+    [{ a: `${long}${long}` }, { a: 'y' }, `a ${'x'.repeat(60)}… → y`],
+    [{ a: [1], b: [1] }, { a: [2], b: [1] }, 'a [1] → [2]'],
+    [{ args: ['a', 'b'] }, { args: ['c'] }, 'args a b → c'],
+    [{ a: null }, { a: { b: 1 } }, 'a null → {"b":1}'],
+    [{ a: { b: 1 } }, { a: 'x' }, 'a {"b":1} → x'],
+    [{ a: { b: 1, same: 1 } }, { a: { c: 2, same: 1 } }, 'a.b 1 → -', 'a.c - → 2'],
+    [{ a: { b: { c: 1 } } }, { a: { b: { c: 2 } } }, 'a.b.c 1 → 2'],
+    [{ a: { b: { c: { d: 1 } } } }, { a: { b: { c: { d: 2 } } } }, 'a.b.c.d 1 → 2'],
+    [
+      { env: { K: 'a' }, secrets: { s: { source: 'a' } } },
+      { env: { K: 'b' }, secrets: { s: { source: 'b' } } },
+      'env.K',
+      'secrets.s.source',
+    ],
+    [
+      { tasksRunning: 1, version: V0 },
+      { tasksRunning: 2, version: V1 },
+    ],
+  ] as const) {
+    t.strictSame(changesBetween(before, after), expected)
+  }
+})
 
 t.test('long values and lists are shown where they differ; secrets are not', async t => {
   const of = (n: number) => ({
@@ -20,19 +47,4 @@ t.test('long values and lists are shown where they differ; secrets are not', asy
     'healthChecks[0].intervalSeconds 1 → 2',
     'env.A',
   ])
-})
-
-t.test('a running service mentions a recent failure of its present definition', async t => {
-  const at = (minute: number): string => new Date(minute * 60_000).toISOString()
-  const text = (changed: number, now: number): string => {
-    const app = v.parse(App, {
-      ...{ id: '/web', instances: 1, tasksRunning: 1, version: at(changed) },
-      versionInfo: { lastConfigChangeAt: at(changed) },
-      lastTaskFailure: { timestamp: at(10) },
-    })
-    return stateText(app, now * 60_000)
-  }
-  t.equal(text(0, 12), 'running, after a recent failure')
-  t.equal(text(0, 30), 'running')
-  t.equal(text(11, 12), 'running')
 })

@@ -1,4 +1,4 @@
-// Deployments that fail, and the ways out of them, against the scheduler in virtual time.
+// Failing deployments and their recovery, against the real scheduler in virtual time.
 
 import t, { type Test } from 'tap'
 import * as change from '../../../src/cli/services/change.ts'
@@ -20,7 +20,7 @@ async function shop(t: Test) {
   return { ...found, broken, deploy }
 }
 
-t.test('a first deployment that crashes is a failure, also when it is repeated', async t => {
+t.test('a first deployment that crashes fails, also when repeated', async t => {
   const { deploy, broken } = await shop(t)
   t.match(await deploy('bad-1'), {
     status: 1,
@@ -45,7 +45,7 @@ t.test('a failing deployment is listed, and replaced without --force', async t =
   t.match(await deploy('better'), fixed)
 })
 
-t.test('a deployment that only takes long is replaced only by --force', async t => {
+t.test('a slow deployment is replaced only with --force', async t => {
   const { deploy } = await shop(t)
   await deploy('good')
   const stalled = {
@@ -89,7 +89,7 @@ t.test('an automatic rollback is reported, and a rollback after it changes nothi
   t.match(await run(listCommand), /1\/1 +good +- +running/)
 })
 
-t.test('an unchanged file plans nothing, whatever the number of instances is', async t => {
+t.test('an unchanged file has an empty plan, whatever the instance count', async t => {
   const { deploy, run } = await shop(t)
   const unchanged = { status: 0, out: /^\/shop is up to date with \S+\.\n$/ }
   await deploy('good')

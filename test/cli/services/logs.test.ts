@@ -42,7 +42,7 @@ async function cluster(t: Test, tasks: ReturnType<typeof task>[]) {
   return { ...server, logs: (...argv: string[]) => server.told(logsCommand, 'web', ...argv) }
 }
 
-t.test('the instances that ended last come before those that run', async t => {
+t.test('recently terminated instances are printed before running ones', async t => {
   const { logs } = await cluster(t, [
     task('runs'),
     task('staged', 'TASK_STAGING'),
@@ -61,7 +61,7 @@ t.test('the instances that ended last come before those that run', async t => {
   )
 })
 
-t.test('an agent that is away hides no other instance', async t => {
+t.test('an unreachable agent does not hide other instances', async t => {
   const { logs } = await cluster(t, [task('a'), task('b', 'TASK_RUNNING', { slave_id: 'away' })])
   t.strictSame(await logs(), {
     status: 1,
@@ -75,7 +75,7 @@ t.test('a service without tasks is an error', async t => {
   t.equal(await logs(), 'not_found: /shop/web has no running instances.')
 })
 
-t.test('following prints all of an instance that was never seen running, once', async t => {
+t.test('following prints the whole output of a short-lived instance, once', async t => {
   const tasks = [crashed('before', 2), crashed('older', 1)]
   const { logs, script } = await cluster(t, tasks)
   withoutPauses(t)

@@ -1,4 +1,4 @@
-// Which earlier versions a rollback skips.
+// Selecting the version to roll back to.
 
 import t from 'tap'
 import * as v from 'valibot'
@@ -9,11 +9,18 @@ import type { Run } from '../../../src/cli/services/runs.ts'
 const at = (second: number): string => new Date(second * 1000).toISOString()
 const web = (second: number, more: object = {}): App =>
   v.parse(App, {
-    ...{ id: '/web', instances: 1, version: at(second) },
-    ...{ versionInfo: { lastConfigChangeAt: at(second) }, ...more },
+    id: '/web',
+    instances: 1,
+    version: at(second),
+    versionInfo: { lastConfigChangeAt: at(second) },
+    ...more,
   })
 const run = (state: string, started: number, ended?: number, healthy?: boolean): Run => ({
-  ...{ name: 'web', state: `TASK_${state}`, started, ended, healthy },
+  name: 'web',
+  state: `TASK_${state}`,
+  started,
+  ended,
+  healthy,
 })
 /** For the version that was in force from second 100 to 200. */
 const why = (runs: Run[], present = web(200)) => whyFailed(web(100), at(200), present, runs)
@@ -40,7 +47,7 @@ t.test('a version is unfinished if instances of an older one still run', async t
   t.equal(why([], running(100)), undefined)
 })
 
-t.test('the present version is no target while it is failing', async t => {
+t.test('the current version is not a target while it is failing', async t => {
   const status = { state: 'failing', upToDate: 0, outdated: 0, failures: 3, versions: [] }
   t.equal(why([run('FAILED', 301, 302)], web(100, { status })), 'the instances of /web failed')
 })

@@ -1,4 +1,4 @@
-// When a change counts as done, failing or stalled.
+// Deciding whether a rollout is done, failing or stalled.
 
 import t from 'tap'
 import * as v from 'valibot'
@@ -9,9 +9,16 @@ const deployment = { id: 'D', affectedApps: [], currentStep: 1, totalSteps: 1, c
 
 const web = (status: Partial<Status> | undefined, more: object = {}): App =>
   v.parse(App, {
-    ...{ id: '/web', instances: 2, version: 'v2', ...more },
+    id: '/web',
+    instances: 2,
+    version: 'v2',
+    ...more,
     status: status && {
-      ...{ state: 'running', upToDate: 2, outdated: 0, failures: 0, versions: [] },
+      state: 'running',
+      upToDate: 2,
+      outdated: 0,
+      failures: 0,
+      versions: [],
       ...status,
     },
   })
@@ -49,7 +56,7 @@ t.test('a change is done when all instances have stayed up for a while', async t
   )
 })
 
-t.test('a failure that the scheduler never resets does not block a change for ever', async t => {
+t.test('a failure count that is never reset does not block a change forever', async t => {
   t.equal(
     verdictOf(() => after(web({ failures: 1 }))),
     'done 15',
@@ -105,7 +112,7 @@ t.test('progress extends the wait, but not beyond a timeout', async t => {
   )
 })
 
-t.test('a rollback is awaited, and told apart from another change', async t => {
+t.test('an automatic rollback is awaited, and distinguished from another change', async t => {
   const later = (lastConfigChangeAt: string, status: Partial<Status> = {}) =>
     web(status, { version: 'v3', versionInfo: { lastConfigChangeAt } })
   const back = (second: number) => after(later('v1', second < 7 ? { state: 'deploying' } : {}))

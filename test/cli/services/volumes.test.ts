@@ -1,12 +1,12 @@
-// What deploy, rollback, down and service remove do with volumes, and what their plans say of it.
+// How deploy, rollback, down and service remove treat volumes.
 
 import t, { type Test } from 'tap'
 import { deployCommand } from '../../../src/cli/services/deploy.ts'
 import { downCommand, removeCommand } from '../../../src/cli/services/remove.ts'
 import { rollbackCommand } from '../../../src/cli/services/rollback.ts'
 import { countedPauses, refusal, scripted } from '../scripted.ts'
-import type { ServiceOptions } from '../../services/services.ts'
 import { scheduler } from './scheduler.ts'
+import type { ServiceOptions } from '../../services/services.ts'
 
 const NAMED =
   'name: shop\nservices:\n  pg:\n    command: serve\n    volumes: ["data:/data"]\nvolumes: {data: ~}\n'
@@ -30,7 +30,7 @@ async function shop(t: Test, options: ServiceOptions = {}) {
   return { ...found, deploy, volumes }
 }
 
-t.test('a plan says what becomes of a volume, and no plan loses it', async t => {
+t.test('the plan describes each volume change, and no plan deletes a volume', async t => {
   const { deploy, volumes, run } = await shop(t)
   t.match(await deploy(file('db')), '+ volume /shop/data: create empty for /shop/db, 10 MiB')
   const ids = await volumes()
@@ -67,7 +67,7 @@ t.test('down keeps volumes, a rollback undoes it, and --volumes deletes them lat
   t.equal(await run(downCommand, 'shop'), '/shop has no services and no volumes.\n')
 })
 
-t.test('a volume with a name of its own moves to another project', async t => {
+t.test('a volume with an absolute name moves to another stack', async t => {
   const { deploy, volumes, run } = await shop(t)
   const named = 'name: /rows, size: 10'
   await deploy(file('db', named))
@@ -85,7 +85,7 @@ t.test('a volume with a name of its own moves to another project', async t => {
   t.strictSame(await volumes(), [])
 })
 
-t.test('removal takes whole names only, and deletes volumes only on request', async t => {
+t.test('removal requires full names, and deletes volumes only on request', async t => {
   const { deploy, volumes, run, outcome } = await shop(t)
   await deploy(file('store'))
   await deploy(file('store', undefined, 'other'))
@@ -130,7 +130,7 @@ t.test('down does not wait for a volume whose agent is gone', async t => {
   })
 })
 
-t.test('a scheduler without a role is named with the line of the volume', async t => {
+t.test('a scheduler without a role is reported at the line of the volume', async t => {
   const { write, path, run } = await scheduler(t)
   write(NAMED)
   await t.rejects(run(deployCommand, path, '--yes'), {

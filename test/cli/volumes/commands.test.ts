@@ -1,4 +1,4 @@
-// The volume commands, against one server that answers as master, scheduler and agent.
+// The volume commands, against one fake server that acts as master, scheduler and agent.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
@@ -80,7 +80,7 @@ plain   one    r     5        no      nobody  -             -       unused    av
   })
 })
 
-t.test('destroy needs a whole, unambiguous name of an unused volume', async t => {
+t.test('destroy requires the full, unambiguous name of an unused volume', async t => {
   const { told, changes } = await cluster(t)
   for (const [name, why] of [
     ['dat', /no volume 'dat'/],
@@ -123,7 +123,7 @@ t.test('destroy reports only what the agent has confirmed', async t => {
   t.match(changes(), [/DESTROY_VOLUMES/])
 })
 
-t.test('a backup gets its name only when it is complete', async t => {
+t.test('a backup file appears only when it is complete', async t => {
   const { told, script } = await cluster(t)
   const dir = t.testdir()
   script['POST /volumes/backup?id=a%231&role=r&live=false'] = 'archive'
@@ -172,7 +172,7 @@ t.test('restore creates, fills and only then attaches', async t => {
   t.match(changes(), ['POST /v2/volumes', fill, 'DELETE /v2/volumes/n'])
 })
 
-t.test('attach goes back to a kept volume, or renames', async t => {
+t.test('attach restores a previous volume, or renames one', async t => {
   const { told, changes, script } = await cluster(t)
   script['PUT /v2/volumes/kept'] = ''
   t.match(await told(attachCommand, 'kept'), { out: /is now '\/shop\/data@0'[^]*destroy 'a#1'/ })
@@ -185,7 +185,7 @@ t.test('attach goes back to a kept volume, or renames', async t => {
   ])
 })
 
-t.test('agent gone names the volumes, and says that their data stays', async t => {
+t.test("agent gone lists the agent's volumes, and says that their data is not deleted", async t => {
   const { told, script } = await cluster(t)
   script['POST /api/v1'] = ''
   t.match(await told(goneCommand, 'one', '--yes'), {
