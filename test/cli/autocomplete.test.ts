@@ -5,9 +5,9 @@ import t, { type Test } from 'tap'
 import { autocomplete, candidates } from '../../src/cli/autocomplete.ts'
 import { withConfig } from '../../src/cli/client/settings.ts'
 import { COMMANDS } from '../../src/cli/commands.ts'
-import { answeringMaster } from './answering-master.ts'
-import { replace } from './here.ts'
-import { heldPauses, ownProcess, until } from './running.ts'
+import { fakeMaster } from './fake-master.ts'
+import { replace } from './in-process.ts'
+import { heldPauses, ownProcess, until } from './daemons.ts'
 import { scripted } from './scripted.ts'
 
 /** Makes this text the configuration file, and these variables the whole environment. */
@@ -54,7 +54,7 @@ t.test('completion uses the master and credentials of the environment', async t 
 })
 
 t.test('agents, frameworks and roles are completed from the master', async t => {
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     '/list/agents': { rows: [{ id: 'M-S1', hostname: 'host-1' }, { id: 'M-S2' }] },
     '/list/frameworks': { rows: [{ id: 'F1', name: 'web' }, { id: 'F2' }] },
     '/roles': { roles: [{ name: 'eng' }, { name: 'db' }] },

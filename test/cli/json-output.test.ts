@@ -16,7 +16,7 @@ import { stateCommand } from '../../src/cli/operator/state.ts'
 import { whyCommand } from '../../src/cli/operator/why.ts'
 import { killCommand } from '../../src/cli/task/kill.ts'
 import * as volumes from '../../src/cli/volumes/list.ts'
-import { answeringMaster, Refused } from './answering-master.ts'
+import { fakeMaster, ErrorResponse } from './fake-master.ts'
 import { jsonLines, printed, type Script, scripted } from './scripted.ts'
 
 const holding = (role: string, more: object = {}) => ({
@@ -71,7 +71,7 @@ const ANSWERS = {
 }
 
 t.test('list commands print all fields that the master returns', async t => {
-  const master = await answeringMaster(t, { ...ANSWERS })
+  const master = await fakeMaster(t, { ...ANSWERS })
   const { holdings, giving_back } = ANSWERS['/holdings']
   const { rows } = ANSWERS['/list/frameworks']
   const amounts = { allocated: {}, offered: {}, reserved: {} }
@@ -99,7 +99,7 @@ t.test('list commands print all fields that the master returns', async t => {
 })
 
 t.test('maintenance schedule prints the whole schedule, with each host once', async t => {
-  const master = await answeringMaster(t, { ...ANSWERS })
+  const master = await fakeMaster(t, { ...ANSWERS })
   const planned = await master.run(
     ...([maintenance.scheduleCommand, 'other', '--json', '--from=2026-12-24 22:00Z'] as const),
   )
@@ -126,7 +126,7 @@ t.test('mutating commands print their result on one line', async t => {
     scalar: { value: 2 },
     reservations: [{ type: 'DYNAMIC', role: 'eng' }],
   }
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     ...ANSWERS,
     '/slaves': { slaves: [{ ...slave, reserved_resources_full: { eng: [reserved] } }] },
     '/frameworks': { frameworks: [{ id: 'F1', name: 'F1', tasks: [] }] },
@@ -175,7 +175,7 @@ t.test('mutating commands print their result on one line', async t => {
 })
 
 t.test('empty lists print a message or only the header', async t => {
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     '/holdings': { holdings: [], giving_back: [] },
     '/list/agents': { total: 0, rows: [] },
     '/list/frameworks': { total: 0, rows: [] },
@@ -186,14 +186,14 @@ t.test('empty lists print a message or only the header', async t => {
 })
 
 t.test('mesos actors lists all actors of a process, or one', async t => {
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     ...ANSWERS,
     '/__processes__?id=slave(1)': [{ id: 'slave(1)', events: [], recent: [] }],
   })
   t.match(await master.run(actorsCommand), /^ID +WAITING[^\n]+\nmaster +0 +-\n$/)
   const one = 'slave(1): 0 waiting\n\nNothing was served yet.\n'
   t.equal(await master.run(actorsCommand, 'slave(1)'), one)
-  const other = await answeringMaster(t, {
+  const other = await fakeMaster(t, {
     '/__processes__': [{ id: 'x', events: [], recent: [] }],
   })
   const at = `--address=${other.address}`
@@ -253,8 +253,8 @@ t.test("actors, resolve and why pass on the master's responses", async t => {
   ]
   const { told, address } = await scriptedMaster(t, {
     'GET /__processes__': actors,
-    'GET /why': new Refused(404, 'No such role.\n'),
-    'GET /why?role=closed': new Refused(403, 'No'),
+    'GET /why': new ErrorResponse(404, 'No such role.\n'),
+    'GET /why?role=closed': new ErrorResponse(403, 'No'),
   })
   t.strictSame(await told(actorsCommand, '--json'), printed(jsonLines(actors)))
   t.strictSame(await told(resolveCommand, '--json'), printed(jsonLines({ master: address })))

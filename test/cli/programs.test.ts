@@ -8,8 +8,8 @@ import { VERSION_TEXT } from '../../src/base/version.ts'
 import { runLog } from '../../src/cli/log/log.ts'
 import { runMesos } from '../../src/cli/mesos.ts'
 import { programs, runProgram } from '../../src/cli/programs.ts'
-import { replace } from './here.ts'
-import { ownProcess, replaceBuiltin, signals, until } from './running.ts'
+import { replace } from './in-process.ts'
+import { ownProcess, replaceBuiltin, signals, until } from './daemons.ts'
 import { printed } from './scripted.ts'
 
 t.test('mesos-log lists its commands, and a closed pipe exits with 0', async t => {

@@ -15,7 +15,7 @@ import { dnsCommand } from '../../src/cli/servers/dns.ts'
 import { yesFlag } from '../../src/cli/shell/confirm.ts'
 import type { AnyCommand } from '../../src/cli/shell/main.ts'
 import { jsonFlag } from '../../src/cli/shell/output.ts'
-import { LOG_COMMANDS } from './subcommands-of-log.ts'
+import { LOG_COMMANDS } from './log/subcommands.ts'
 
 export const REGENERATE = 'npm run reference'
 

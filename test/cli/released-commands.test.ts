@@ -15,8 +15,8 @@ import { quotaCommand, weightCommand } from '../../src/cli/operator/quota.ts'
 import type { AnyCommand } from '../../src/cli/shell/main.ts'
 import { psCommand } from '../../src/cli/task/usage/ps.ts'
 import { topCommand } from '../../src/cli/task/usage/top.ts'
-import { errorsOf } from './running.ts'
-import { LOG_COMMANDS } from './subcommands-of-log.ts'
+import { errorsOf } from './daemons.ts'
+import { LOG_COMMANDS } from './log/subcommands.ts'
 
 t.test('commands report their missing arguments', async t => {
   for (const [names, ...needed] of [

@@ -5,8 +5,8 @@ import type { Test } from 'tap'
 import { UserError } from '../../src/base/errors.ts'
 import type { AnyCommand } from '../../src/cli/shell/main.ts'
 import { serve } from '../agent/web-servers.ts'
-import { Refused } from './answering-master.ts'
-import { commandsHere, replace, standardInput } from './here.ts'
+import { ErrorResponse } from './fake-master.ts'
+import { inProcessCommands, replace, standardInput } from './in-process.ts'
 
 /**
  * Answers by method and path, such as `GET /v2/apps`, with or without the query. An answer is JSON, a text, a `Refused`, or a function of
@@ -19,8 +19,8 @@ export function inTurn(...answers: unknown[]): () => unknown {
   return () => (answers.length > 1 ? answers.shift() : answers[0])
 }
 
-export const refusal = (status: number, said: object): Refused =>
-  new Refused(status, JSON.stringify(said))
+export const refusal = (status: number, said: object): ErrorResponse =>
+  new ErrorResponse(status, JSON.stringify(said))
 
 /** `flags`: those that get the server's address. */
 export async function scripted(t: Test, flags: readonly string[], script: Script) {
@@ -32,7 +32,7 @@ export async function scripted(t: Test, flags: readonly string[], script: Script
     let known = script[line] ?? script[`${request.method} ${pathname}`]
     if (typeof known === 'function') known = await known(searchParams, request)
     if (known === undefined) return response.writeHead(404).end()
-    if (known instanceof Refused) return response.writeHead(known.status).end(known.text)
+    if (known instanceof ErrorResponse) return response.writeHead(known.status).end(known.text)
     return response.end(typeof known === 'string' ? known : JSON.stringify(known))
   }
   const { host: address } = new URL(await serve(t, (one, other) => void answer(one, other)))
@@ -42,7 +42,7 @@ export async function scripted(t: Test, flags: readonly string[], script: Script
   replace(t, process.stdout, 'write', (text: string, then?: () => void) =>
     isRunning ? (then?.(), true) : write(text, then),
   )
-  const { outcome } = commandsHere(t, ...flags.map(flag => `--${flag}=${address}`))
+  const { outcome } = inProcessCommands(t, ...flags.map(flag => `--${flag}=${address}`))
   /** The outcome of a command, the errors of its command line, or the code and the message of its failure. */
   const told = (command: AnyCommand, ...argv: string[]): Promise<unknown> => {
     isRunning = true

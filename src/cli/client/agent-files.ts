@@ -5,7 +5,7 @@ import { UserError } from '../../base/errors.ts'
 import { FileInfo } from '../../messages/files.ts'
 import type { Server } from './caller.ts'
 import type { ReadFile } from './follower.ts'
-import { sendRequest, type Response, statusError } from './request.ts'
+import { sendRequest, type CommandResponse, statusError } from './request.ts'
 
 /** Reads an agent's files by the master's `GET /files/read`. A master that does not lead redirects to the leader. */
 export function agentFileReader(master: () => Server, agentId: string): ReadFile {
@@ -32,7 +32,7 @@ export async function browseAgentFiles(
 }
 
 /** Whether the file exists. Throws a `UserError` if the response does not tell. */
-function exists({ address }: Server, response: Response): boolean {
+function exists({ address }: Server, response: CommandResponse): boolean {
   const { status } = response
   const text = response.text.trim()
   if (status === 200) return true

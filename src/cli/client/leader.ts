@@ -22,20 +22,24 @@ const RETRY_MS = 100
  */
 export async function leaderAddress(
   text: string,
-  limitMs = DEFAULT_TIMEOUT_MS,
+  searchTimeoutMs = DEFAULT_TIMEOUT_MS,
   learned = new Set<Address>(),
 ): Promise<Address> {
   const masters = await locate(text)
-  const signal = AbortSignal.timeout(limitMs)
+  const signal = AbortSignal.timeout(searchTimeoutMs)
   if (isList(masters))
-    return retryUntilFound(text, limitMs, signal, () => askMasters(masters, learned, signal))
+    return retryUntilFound(text, searchTimeoutMs, signal, () =>
+      askMasters(masters, learned, signal),
+    )
   const events = { connected: () => {}, ended: () => {}, changed: () => {} }
   const { url, sessionTimeoutMs: timeoutMs } = masters
   const session = masters.open({ ...url, timeoutMs }, events)
   // At the limit, requests that still wait for ZooKeeper are rejected.
   signal.addEventListener('abort', () => session.abandon())
   try {
-    return await retryUntilFound(text, limitMs, signal, () => leaderInZooKeeper(session, masters))
+    return await retryUntilFound(text, searchTimeoutMs, signal, () =>
+      leaderInZooKeeper(session, masters),
+    )
   } finally {
     session.close()
   }

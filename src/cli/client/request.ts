@@ -12,7 +12,7 @@ import { requestTimeoutMs } from './settings.ts'
 const MUTATION_TIMEOUT_MS = seconds(30)
 const UNAUTHORIZED = 401
 
-export interface Response {
+export interface CommandResponse {
   readonly status: number
   readonly text: string
   readonly headers?: { readonly warning?: string | undefined }
@@ -34,7 +34,7 @@ export async function sendRequest(
   { address, authorization }: Server,
   path: string,
   { method, call, form, hint }: RequestOptions = {},
-): Promise<Response> {
+): Promise<CommandResponse> {
   const body = form ? new URLSearchParams(form).toString() : call && JSON.stringify(call)
   try {
     return await httpRequest(`http://${address}${path}`, {
@@ -70,7 +70,7 @@ export function connectionError(address: string, error: unknown, hint?: string):
 }
 
 /** The error for a response whose status is not 200. */
-export function statusError(subject: string, { status, text }: Response): UserError {
+export function statusError(subject: string, { status, text }: CommandResponse): UserError {
   const body = text.trim()
   if (status === UNAUTHORIZED) {
     return new UserError('unauthenticated', `${subject} requires authentication.`, {
@@ -94,7 +94,7 @@ export async function fetchJson<T>(
 /** The parsed body. Throws a `UserError` for an error status or an unexpected body. */
 export function parseResponse<T>(
   { address }: Server,
-  response: Response,
+  response: CommandResponse,
   schema: v.GenericSchema<unknown, T>,
   expected: string,
 ): T {
@@ -137,7 +137,7 @@ const Agent = v.object({
 /** The error for a server that is not a master. Undefined if the server is a master, requires authentication, or does not answer. */
 export async function notAMasterError(
   server: Server,
-  { status }: Pick<Response, 'status'>,
+  { status }: Pick<CommandResponse, 'status'>,
 ): Promise<UserError | undefined> {
   if (status === UNAUTHORIZED) return undefined
   const ask = (path: string) => sendRequest(server, path).catch(() => undefined)

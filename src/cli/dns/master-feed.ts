@@ -38,9 +38,9 @@ export async function followMasters({ master, caller, log, inputs }: FeedOptions
     limitParseWarning(repeats =>
       log.warn({ reason, ...repeats }, 'failed to parse an event from the master'),
     )
-  const onEvent = async (said: unknown): Promise<void> => {
+  const onEvent = async (reported: unknown): Promise<void> => {
     try {
-      inputs.masterEvent(await paced(systemClock, readEvent(said, reportInvalid)))
+      inputs.masterEvent(await paced(systemClock, readEvent(reported, reportInvalid)))
     } catch (error) {
       reportInvalid(messageOf(error))
     }
@@ -48,10 +48,10 @@ export async function followMasters({ master, caller, log, inputs }: FeedOptions
   for (;;) {
     try {
       const leader = await leaderAddress(master, SEARCH_TIMEOUT_MS, learned)
-      const said = await askMaster(leader, AbortSignal.timeout(REQUEST_TIMEOUT_MS), true)
+      const reported = await askMaster(leader, AbortSignal.timeout(REQUEST_TIMEOUT_MS), true)
       const connected = (): void => {
         log.info({ master: leader }, 'subscribed to the leading master')
-        const { leader: places = [leader], masters = [] } = said ?? {}
+        const { leader: places = [leader], masters = [] } = reported ?? {}
         // A master of Apache Mesos has no `/leader`, so it reports no address of its own.
         inputs.leaderChanged({
           leader: places.at(-1) ?? leader,

@@ -1,6 +1,6 @@
 // Detects clock skew, which makes statuses seem to come from the future, and maintenance begin too early or too late. Pure.
 
-import { type Finding, spanText, wrong } from './finding.ts'
+import { type Finding, spanText, problem } from './finding.ts'
 import type { Probe } from './probe.ts'
 
 const MAX_SKEW_MS = 5_000
@@ -17,9 +17,9 @@ export function clockFindings(probes: readonly Probe[]): readonly Finding[] {
     known.length > 1 &&
     known.every(({ aheadMs }) => Math.abs(aheadMs - first.aheadMs) < MAX_SKEW_MS)
   if (isLocalSkew)
-    return [wrong('this machine', `its clock is ${skewText(-first.aheadMs)} all others`, ADVICE)]
+    return [problem('this machine', `its clock is ${skewText(-first.aheadMs)} all others`, ADVICE)]
   return skewed.map(({ address, aheadMs }) =>
-    wrong(address, `its clock is ${skewText(aheadMs)} this machine's`, ADVICE),
+    problem(address, `its clock is ${skewText(aheadMs)} this machine's`, ADVICE),
   )
 }
 

@@ -15,7 +15,7 @@ import { fetchList } from '../client/lists.ts'
 import { locate } from '../client/locate.ts'
 import { clockFindings } from './clocks.ts'
 import { failureFindings, type RecentTasks } from './failures.ts'
-import { type Finding, note, wrong } from './finding.ts'
+import { type Finding, note, problem } from './finding.ts'
 import { isLocal, inodeFindings, systemdFindings } from './local.ts'
 import { get, probe, type Probe, parseOrUndefined } from './probe.ts'
 import { advertisedAddress, masterFindings, type MasterProbe } from './masters.ts'
@@ -151,13 +151,13 @@ async function queryLeader(leader: Server): Promise<Cluster> {
       const todo =
         "Correct '--principal' and '--secret', or '--cluster_secret'; 'mesos config' shows where they are set."
       return {
-        findings: [wrong(leader.address, 'the master rejects these credentials', todo)],
+        findings: [problem(leader.address, 'the master rejects these credentials', todo)],
         pids: new Map(),
       }
     }
     const todo = error.hint ?? "Check the master's log."
     const what = `cannot list agents, frameworks and tasks: ${error.message.replace(/\.$/, '')}`
-    return { findings: [wrong(leader.address, what, todo)], pids: new Map() }
+    return { findings: [problem(leader.address, what, todo)], pids: new Map() }
   }
 }
 
@@ -208,7 +208,7 @@ function agentProbeFindings({ where, seen }: AgentProbe): readonly Finding[] {
   if (failure) {
     const what = `the agent is registered, but ${address} cannot be reached from here: ${failure.why}`
     return [
-      wrong(
+      problem(
         where,
         what,
         "Open its port in the firewall, or start it with a reachable '--advertise_ip'.",
@@ -217,7 +217,9 @@ function agentProbeFindings({ where, seen }: AgentProbe): readonly Finding[] {
   }
   if (version === undefined && isLoopback(address)) {
     const what = `the agent advertises the loopback address ${address}, which other machines cannot reach`
-    return [wrong(where, what, "Start it with a reachable address in '--ip' or '--advertise_ip'.")]
+    return [
+      problem(where, what, "Start it with a reachable address in '--ip' or '--advertise_ip'."),
+    ]
   }
   return [
     ...versionFindings(where, version, VERSION),

@@ -12,7 +12,12 @@ export interface Finding {
 }
 
 type FindingFactory = (where: string, what: string, todo: string) => Finding
-export const wrong: FindingFactory = (where, what, todo) => ({ level: 'wrong', where, what, todo })
+export const problem: FindingFactory = (where, what, todo) => ({
+  level: 'wrong',
+  where,
+  what,
+  todo,
+})
 export const note: FindingFactory = (where, what, todo) => ({ level: 'note', where, what, todo })
 
 const MAX_NAMES = 3

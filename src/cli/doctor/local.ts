@@ -5,7 +5,7 @@ import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { parseAddress } from '../../actors/pid.ts'
 import { messageOf } from '../../base/errors.ts'
-import { type Finding, note, wrong } from './finding.ts'
+import { type Finding, note, problem } from './finding.ts'
 import type { Probe } from './probe.ts'
 import { isLoopback, type Kind } from './servers.ts'
 
@@ -28,7 +28,7 @@ export function inodeFindings(where: string, { flags }: Probe): readonly Finding
     if (files > 0 && ffree / files < MIN_FREE_INODES) {
       const what = `the disk with ${path} has only ${ffree} free inodes`
       found.push(
-        wrong(
+        problem(
           where,
           what,
           "Find directories with many files: 'du --inodes -x WORK_DIR'. Do not delete anything in 'volumes', 'meta' or 'replicated_log': they hold service data and cluster state.",
@@ -55,7 +55,7 @@ export function systemdFindings(
   if (running.some(isLocal) || !existsSync(path)) return []
   const why = `Check 'systemctl status mesos-${kind}' and 'journalctl -u mesos-${kind}'.`
   const what = `${path} exists, but no ${kind} on this machine is in the cluster`
-  return [wrong('this machine', what, why), ...directoryFindings(path)]
+  return [problem('this machine', what, why), ...directoryFindings(path)]
 }
 
 function directoryFindings(path: string): readonly Finding[] {
@@ -63,7 +63,7 @@ function directoryFindings(path: string): readonly Finding[] {
     const workDir = /^MESOS_WORK_DIR="?([^"\n]+)"?$/m.exec(readFileSync(path, 'utf8'))?.[1]
     if (workDir === undefined || existsSync(workDir)) return []
     return [
-      wrong(
+      problem(
         'this machine',
         `${workDir}, the work_dir in ${path}, does not exist`,
         `If its disk is not mounted, mount it: a new directory has none of the data. Otherwise create it: mkdir -p ${workDir}`,

@@ -4,7 +4,7 @@ import { plural } from '../../base/plural.ts'
 import type { InferOutput } from 'valibot'
 import { addressOf, parsePid } from '../../actors/pid.ts'
 import type { LeaderResponse } from '../client/ask-master.ts'
-import { type Finding, wrong } from './finding.ts'
+import { type Finding, problem } from './finding.ts'
 import type { Probe } from './probe.ts'
 import { diskFindings, isLoopback, noResponseFinding, versionFindings } from './servers.ts'
 
@@ -45,7 +45,7 @@ export function masterFindings(
 function notMasterFindings({ address, leadership }: MasterProbe): readonly Finding[] {
   if (leadership) return []
   const what = 'this process is not a master'
-  return [wrong(address, what, "Correct '--master', MESOS_MASTER or the configuration file.")]
+  return [problem(address, what, "Correct '--master', MESOS_MASTER or the configuration file.")]
 }
 
 function loopbackFindings(master: MasterProbe, hasAgents: boolean): readonly Finding[] {
@@ -55,7 +55,11 @@ function loopbackFindings(master: MasterProbe, hasAgents: boolean): readonly Fin
   if (isLoopback(master.address) && (hasAgents || given === master.address)) return []
   const what = `the master advertises the loopback address ${given}, which other machines cannot reach`
   return [
-    wrong(master.address, what, "Start it with a reachable address in '--ip' or '--advertise_ip'."),
+    problem(
+      master.address,
+      what,
+      "Start it with a reachable address in '--ip' or '--advertise_ip'.",
+    ),
   ]
 }
 
@@ -66,7 +70,7 @@ function leaderFindings(masters: readonly MasterProbe[]): readonly Finding[] {
   if (ids.size > 1) {
     const what = 'each of these masters leads a separate cluster'
     return [
-      wrong(
+      problem(
         names,
         what,
         "Restart all masters with the same '--masters' list, giving those without agents a new, empty work_dir. They lose their registry (quotas, weights, maintenance schedule), so keep the old directories.",
@@ -79,14 +83,14 @@ function leaderFindings(masters: readonly MasterProbe[]): readonly Finding[] {
   const what = 'no leader is elected'
   const todo =
     'Start the missing masters. If all are running, check again in a few seconds, after the election.'
-  return [wrong(alive.map(({ address }) => address).join(', '), what, todo)]
+  return [problem(alive.map(({ address }) => address).join(', '), what, todo)]
 }
 
 function voterFindings(masters: readonly MasterProbe[]): readonly Finding[] {
   const unhealthyMaster = masters.find(({ unhealthy }) => unhealthy)
   if (unhealthyMaster) {
     const [what = '', ...todo] = unhealthyMaster.unhealthy!.trim().split('\n')
-    return [wrong(unhealthyMaster.address, what.replace(/\.$/, ''), todo.join(' '))]
+    return [problem(unhealthyMaster.address, what.replace(/\.$/, ''), todo.join(' '))]
   }
   const leaderMetrics = masters.find(({ leadership }) => leadership?.leading)?.metrics
   const [voting, all] = ['voting', 'ensemble_size'].map(
@@ -101,5 +105,5 @@ function voterFindings(masters: readonly MasterProbe[]): readonly Finding[] {
   const what = `${plural(all - voting, 'master')} of ${all} ${all - voting === 1 ? 'does' : 'do'} not vote on the registry`
   const todo =
     "A master that started with an empty log votes after about 15 seconds. 'mesos-log members' lists the voters, and its '--remove' removes a permanently lost one."
-  return [wrong(where, what, todo)]
+  return [problem(where, what, todo)]
 }

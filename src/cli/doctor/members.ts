@@ -6,7 +6,7 @@ import type { ListedAgent, ListedFramework, Overview } from '../../messages/list
 import { addressText } from '../../lists/address.ts'
 import { goneAdvice } from '../client/agents.ts'
 import { ageText } from '../shell/age.ts'
-import { type Finding, note, spanText, wrong } from './finding.ts'
+import { type Finding, note, spanText, problem } from './finding.ts'
 
 /** The schedulers that report on their workloads, and what they run. */
 export const SCHEDULERS = { marathon: 'services', chronos: 'jobs' } as const
@@ -47,17 +47,17 @@ export function agentFinding(
   const ago = since === undefined ? '' : ` for ${ageText(since, nowMs / 1000)}`
   switch (state) {
     case 'unfit':
-      return wrong(
+      return problem(
         where,
         `the agent cannot launch tasks: ${unfit}`,
         'Fix this on its machine; its resources are offered again within a minute.',
       )
     case 'disconnected':
-      return wrong(where, 'the agent is disconnected', gone)
+      return problem(where, 'the agent is disconnected', gone)
     case 'unreachable':
-      return wrong(where, `the agent is unreachable${ago}`, gone)
+      return problem(where, `the agent is unreachable${ago}`, gone)
     case 'awaited':
-      return wrong(where, 'the agent has not reregistered since this master was elected', gone)
+      return problem(where, 'the agent has not reregistered since this master was elected', gone)
     case 'drained':
     case 'deactivated':
       return note(
@@ -85,7 +85,7 @@ export function frameworkFinding(
     const isReplaced = all.some(other => other.name === name && other.state === 'active')
     if (isReplaced && tasks === 0) return undefined
     const risk = kind === 'marathon' ? ' and may lose the data in their volumes' : ''
-    return wrong(
+    return problem(
       `${name} (${id})`,
       `the scheduler of ${SCHEDULERS[kind]} is disconnected, so no tasks are started${tasks > 0 ? `, and ${killed}` : ''}`,
       `Restart mesos-${kind} with the same work_dir. To remove it, which stops all its ${SCHEDULERS[kind]}${risk}: mesos framework teardown ${id}`,
@@ -94,7 +94,7 @@ export function frameworkFinding(
   if (tasks === 0) return undefined
   if (isDisconnected) {
     const what = `its scheduler is disconnected, and ${killed}`
-    return wrong(
+    return problem(
       `${name} (${id})`,
       what,
       `Restart the scheduler, or kill its tasks: mesos framework teardown ${id}`,
@@ -110,7 +110,7 @@ export function overviewFindings(
   leader: string,
 ): readonly Finding[] {
   const found = refused.map(({ address, reason }) =>
-    wrong(
+    problem(
       address,
       `the master rejects this process: ${reason}`,
       "Start it with the cluster's secret ('--cluster_secret').",
@@ -119,7 +119,7 @@ export function overviewFindings(
   const has = Object.entries(agents).some(([state, count]) => state !== 'gone' && count > 0)
   if (!has)
     found.push(
-      wrong(
+      problem(
         leader,
         'no agent is registered, so nothing can run',
         `Start agents with '--master=${leader}'; if they do not register, check their logs.`,

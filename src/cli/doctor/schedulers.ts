@@ -10,7 +10,7 @@ import { schedulerAddress } from '../client/scheduler-address.ts'
 import { listJobs } from '../jobs/api.ts'
 import { runsOf } from '../services/runs.ts'
 import { recentFailureAgeMs } from '../services/status.ts'
-import { type Finding, wrong } from './finding.ts'
+import { type Finding, problem } from './finding.ts'
 import { SCHEDULERS, type SchedulerKind, schedulerKind } from './members.ts'
 import {
   appFinding,
@@ -61,7 +61,7 @@ export async function checkSchedulers(
         // Any framework can register under this name, so it gets no credentials.
         if (advertised !== undefined) return checkScheduler(kind, { address: advertised }, cluster)
         const what = `its ${SCHEDULERS[kind]} could not be checked: it advertises no HTTP address`
-        return { findings: [wrong(name, what, `Set its address with '--${kind}=HOST:PORT'.`)] }
+        return { findings: [problem(name, what, `Set its address with '--${kind}=HOST:PORT'.`)] }
       })
   })
   return Promise.all(reports)
@@ -82,7 +82,7 @@ async function checkScheduler(
       error.code === 'unauthenticated'
         ? `Pass valid credentials and '--${kind}=${server.address}': credentials are sent only to an explicitly given address.`
         : `Check its log and that its port is reachable, or set another address with '--${kind}=HOST:PORT'.`
-    return { findings: [wrong(`mesos-${kind}`, what, todo)] }
+    return { findings: [problem(`mesos-${kind}`, what, todo)] }
   }
 }
 

@@ -1,6 +1,6 @@
 // Problems that any master or agent can have. Pure.
 
-import { type Finding, note, wrong } from './finding.ts'
+import { type Finding, note, problem } from './finding.ts'
 import type { Probe } from './probe.ts'
 
 const VERSION_TAG = /^mesos-ts-(\d+)\./
@@ -22,7 +22,7 @@ export function noResponseFinding(
   const todo = failure.isRefused
     ? `Start it: ${start}.`
     : 'Check that its machine is up, its host name is correct, and no firewall blocks its port.'
-  return wrong(where, `the ${kind} does not respond: ${failure.why}`, todo)
+  return problem(where, `the ${kind} does not respond: ${failure.why}`, todo)
 }
 
 /** Different major versions are incompatible. `own`: the version of this command. */
@@ -35,11 +35,11 @@ export function versionFindings(
   if (major === undefined) {
     const what =
       'another program listens at this address, or Apache Mesos, whose protocol is incompatible'
-    return [wrong(where, what, 'Check the address, or install mesos-ts on that machine.')]
+    return [problem(where, what, 'Check the address, or install mesos-ts on that machine.')]
   }
   if (major === localVersion.split('.')[0]) return []
   const what = `version ${version!.slice('mesos-ts-'.length)} is incompatible with the local version ${localVersion}`
-  return [wrong(where, what, 'Install the same version everywhere; masters first.')]
+  return [problem(where, what, 'Install the same version everywhere; masters first.')]
 }
 
 export function diskFindings(where: string, { metrics }: Probe, kind: Kind): readonly Finding[] {
@@ -51,7 +51,7 @@ export function diskFindings(where: string, { metrics }: Probe, kind: Kind): rea
     kind === 'agent'
       ? "Find large sandboxes: 'du -xsh WORK_DIR/slaves/*/frameworks/*/executors/*'; a shorter --gc_delay deletes the sandboxes and logs of terminated tasks sooner. Do not delete anything in WORK_DIR/volumes, which holds service data."
       : "Free space on that disk, or the master will exit. Do not delete anything in the work_dir, which holds the registry; the metric 'log/size_bytes' shows its size."
-  return [wrong(where, what, todo)]
+  return [problem(where, what, todo)]
 }
 
 /** Reports missing isolation: without cgroups, nothing limits the resources that a task uses. */

@@ -8,7 +8,7 @@ import type { Job } from '../jobs/api.ts'
 import { quote } from '../servers/work-dir.ts'
 import { hasFailed, type Run } from '../services/runs.ts'
 import { whyEnded } from '../shell/task-end.ts'
-import { type Finding, note, wrong } from './finding.ts'
+import { type Finding, note, problem } from './finding.ts'
 
 /** For a scheduler that reports no `status`, a service is failing for this long after a failure. */
 const FAILING_WINDOW_MS = seconds(30)
@@ -57,7 +57,7 @@ export function appFinding(
   const logs = `Check its logs: mesos service logs ${quote(id)}`
   const inspect = `Show the details: mesos service inspect ${quote(id)}`
   const serviceProblem = (what: string, why: string, todo: string): Finding =>
-    wrong(`service ${id}`, `${what} (${count})${why && `: ${why.replace(/\.$/, '')}`}`, todo)
+    problem(`service ${id}`, `${what} (${count})${why && `: ${why.replace(/\.$/, '')}`}`, todo)
   const waitsAnd = (past: string): string =>
     [waitsFor.replace(/\.$/, ''), past].filter(Boolean).join('; ')
   if (state === 'failing')
@@ -127,7 +127,7 @@ export function volumeFinding(
   const agentState = agents && (agents.find(agent => agent.id === agentId)?.state ?? 'gone')
   if (state === 'destroying' && agents) {
     if (agentState === 'active') return undefined
-    return wrong(
+    return problem(
       where,
       `it cannot be destroyed while its agent is ${agentState}`,
       `Put the agent back into service. If it is permanently lost, remove the volume's record (the data may stay on that machine): ${destroy} --force`,
@@ -152,11 +152,11 @@ export function jobFinding({ name, status, reason, missedRuns = 0 }: Job): Findi
   if (missedRuns >= MIN_MISSED_RUNS) {
     const why = reason === undefined ? '' : `: ${reason.replace(/\.$/, '')}`
     const todo = `Check for a hanging run, or the reason why none starts: mesos job history ${quote(name)}`
-    return wrong(`job ${name}`, `its last ${missedRuns} runs did not start${why}`, todo)
+    return problem(`job ${name}`, `its last ${missedRuns} runs did not start${why}`, todo)
   }
   if (status === 'failure') {
     const todo = `Check its logs: mesos job logs ${quote(name)}`
-    return wrong(`job ${name}`, 'its last run failed', todo)
+    return problem(`job ${name}`, 'its last run failed', todo)
   }
   if (reason === undefined) return undefined
   const what = `a run is waiting: ${reason.replace(/\.$/, '')}`

@@ -7,7 +7,7 @@ import { resolveOne } from '../client/match.ts'
 import {
   sendRequest,
   type RequestOptions,
-  type Response,
+  type CommandResponse,
   statusError,
   parseResponse,
 } from '../client/request.ts'
@@ -36,7 +36,7 @@ export async function request(
   server: Server,
   path: string,
   options: RequestOptions = {},
-): Promise<Response> {
+): Promise<CommandResponse> {
   const response = await sendRequest(server, `${BASE}${path}`, options)
   if (response.status < 300) return { ...response, status: 200 }
   const body = v.safeParse(ErrorBody, parseJson(response.text))
@@ -46,7 +46,7 @@ export async function request(
 }
 
 /** The texts in the answer's `Warning` header. */
-export const warningsIn = ({ headers }: Response): string[] =>
+export const warningsIn = ({ headers }: CommandResponse): string[] =>
   [...(headers?.warning ?? '').matchAll(/299 - "([^"]*)"/g)].map(([, text = '']) => text)
 
 export async function read<T>(

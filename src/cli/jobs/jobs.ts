@@ -89,9 +89,9 @@ export const runCommand: Command<typeof runFlags> = {
     'mesos job run nightly-report',
     'mesos job run nightly-report --arguments=--full --no-wait',
   ],
-  run: async (given, { positional: [said = ''] }) => {
+  run: async (given, { positional: [jobName = ''] }) => {
     const server = await findChronos(given)
-    const { name, disabled } = await resolveJob(server, said)
+    const { name, disabled } = await resolveJob(server, jobName)
     if (disabled) {
       throw new UserError('conflict', `Job '${name}' is disabled.`, {
         hint: `To enable it: mesos job enable ${name}`,

@@ -90,10 +90,10 @@ export const rollbackCommand: Command<typeof flags> = {
       )
       return 0
     }
-    const choose = `mesos rollback ${group.slice(1)} --to=VERSION`
+    const usage = `mesos rollback ${group.slice(1)} --to=VERSION`
     const { version, instances }: Target =
       given.to === undefined
-        ? await rollbackTarget(given, group, current, pastVersions(server, group, current), choose)
+        ? await rollbackTarget(given, group, current, pastVersions(server, group, current), usage)
         : { version: resolveVersion(given.to, await groupVersions(server, group)) }
     const call = instances?.size
       ? await groupBodyAt(server, group, version, instances)

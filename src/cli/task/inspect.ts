@@ -25,8 +25,8 @@ export const inspectCommand: Command<typeof flags> = {
     const master = await findLeader(values)
     const task = await resolveTaskDetails(master, { task: query })
     const [details, usage] = await Promise.all([detailsOf(master, task), usageOf(master, task)])
-    const details2 = { ...task, ...details, ...(usage && { usage }) }
-    process.stdout.write(objectText(values.json, details2))
+    const merged = { ...task, ...details, ...(usage && { usage }) }
+    process.stdout.write(objectText(values.json, merged))
     return 0
   },
 }

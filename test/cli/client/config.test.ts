@@ -13,8 +13,8 @@ import {
   requestTimeoutMs,
   configPath,
 } from '../../../src/cli/client/settings.ts'
-import { replace } from '../here.ts'
-import { replaceBuiltin } from '../running.ts'
+import { replace } from '../in-process.ts'
+import { replaceBuiltin } from '../daemons.ts'
 
 t.test('the configuration file supplies unset environment variables', async t => {
   const path = `${t.testdir()}/config.toml`

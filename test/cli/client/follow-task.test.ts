@@ -6,8 +6,8 @@ import { Sandbox } from '../../../src/cli/client/sandbox.ts'
 import { tailCommand } from '../../../src/cli/task/files/tail.ts'
 import { killCommand } from '../../../src/cli/task/kill.ts'
 import { logsCommand } from '../../../src/cli/task/logs.ts'
-import { type Answers, answeringMaster } from '../answering-master.ts'
-import { withoutPauses } from '../here.ts'
+import { type Responses, fakeMaster } from '../fake-master.ts'
+import { withoutPauses } from '../in-process.ts'
 import { countedPauses, inTurn, type Script, scripted } from '../scripted.ts'
 
 const listedTask = (state = 'TASK_RUNNING', more: object = {}) => ({
@@ -80,7 +80,7 @@ interface Now {
 async function changingTask(t: Test, changes: readonly Now[], lookMs = 1_000) {
   let asked = 0
   const now = () => changes[Math.min(asked, changes.length - 1)]!
-  const answers: Answers = {
+  const answers: Responses = {
     '/tasks': (query: URLSearchParams) => {
       const { state, message, isAway } = now()
       // Names are looked for first, and then the task is asked for by its ids.
@@ -100,7 +100,7 @@ async function changingTask(t: Test, changes: readonly Now[], lookMs = 1_000) {
     '/files/browse': [],
     '/master/health': 'ok',
   }
-  const master = await answeringMaster(t, answers)
+  const master = await fakeMaster(t, answers)
   let nowMs = 0
   t.capture(Date, 'now', () => (nowMs += lookMs))
   withoutPauses(t)

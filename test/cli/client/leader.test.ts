@@ -6,12 +6,12 @@ import { askMaster } from '../../../src/cli/client/ask-master.ts'
 import { httpRequest, parseJson } from '../../../src/cli/client/http.ts'
 import { leaderAddress } from '../../../src/cli/client/leader.ts'
 import { listen } from '../../agent/web-servers.ts'
-import { type Answers, answeringMaster } from '../answering-master.ts'
+import { type Responses, fakeMaster } from '../fake-master.ts'
 import { KEPT, wireZooKeeper } from '../../zookeeper/wire-zookeeper.ts'
 
 t.test('the /leader response is parsed leniently', async t => {
-  const answers: Answers = {}
-  const { address } = await answeringMaster(t, answers)
+  const answers: Responses = {}
+  const { address } = await fakeMaster(t, answers)
   const ask = (isOnly = false) => askMaster(address, AbortSignal.timeout(60_000), isOnly)
   const pid = 'master@10.0.0.1:5050'
   const leader = { id: 'M', pid, hostname: 'h', port: 7 }

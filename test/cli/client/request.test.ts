@@ -16,7 +16,7 @@ import {
 import { schedulerAddress } from '../../../src/cli/client/scheduler-address.ts'
 import { fetchTask } from '../../../src/cli/client/task-details.ts'
 import { listen, serve } from '../../agent/web-servers.ts'
-import { type Answers, answeringMaster } from '../answering-master.ts'
+import { type Responses, fakeMaster } from '../fake-master.ts'
 import { type Script, scripted } from '../scripted.ts'
 
 /** A server that answers with what it was asked. */
@@ -80,8 +80,8 @@ t.test('connection errors and error statuses name the cause', async t => {
 })
 
 t.test('a response must match its schema', async t => {
-  const answers: Answers = { '/a': { n: 1 }, '/b': { n: 'x' }, '/c': 'no JSON' }
-  const server = await answeringMaster(t, answers)
+  const answers: Responses = { '/a': { n: 1 }, '/b': { n: 'x' }, '/c': 'no JSON' }
+  const server = await fakeMaster(t, answers)
   const read = (path: string) =>
     fetchJson(server, path, v.object({ n: v.number() }), { expected: 'a number', hint: 'Look.' })
   t.strictSame(await read('/a'), { n: 1 })
@@ -134,8 +134,8 @@ t.test('errors of agent file requests are translated', async t => {
 })
 
 t.test("a rejected operator call reports the master's message", async t => {
-  const answers: Answers = { '/master/health': 'ok' }
-  const master = await answeringMaster(t, answers)
+  const answers: Responses = { '/master/health': 'ok' }
+  const master = await fakeMaster(t, answers)
   const hints: string[] = []
   const tell = () =>
     callMaster({ master: master.address }, { type: 'GET_HEALTH' } as never, said => {
@@ -242,8 +242,8 @@ t.test('only the requested task is accepted, and only 307 redirects are followed
 })
 
 t.test('a server that is not a master is identified', async t => {
-  const answers: Answers = {}
-  const server = await answeringMaster(t, answers)
+  const answers: Responses = {}
+  const server = await fakeMaster(t, answers)
   const ask = () => readFromMaster(server, '/x', v.object({ a: v.number() }))
   await t.rejects(ask(), { message: /is not a Mesos master/ })
   answers['/slave(1)/state'] = { master_hostname: 'host-1' }

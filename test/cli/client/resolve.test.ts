@@ -12,7 +12,7 @@ import {
   resolveTask,
 } from '../../../src/cli/client/resolve.ts'
 import { containerOf, fetchTask, resolveTaskDetails } from '../../../src/cli/client/task-details.ts'
-import { type Answers, answeringMaster, Refused } from '../answering-master.ts'
+import { type Responses, fakeMaster, ErrorResponse } from '../fake-master.ts'
 
 const webTask = (id: string, more: object = {}) => ({
   id,
@@ -42,14 +42,14 @@ t.test('agents are resolved from the lists of new and old masters', async t => {
     used_resources: amounts,
     offered_resources: amounts,
   }
-  const answers: Answers = {
+  const answers: Responses = {
     '/slaves': { slaves: [slave] },
     '/slaves?slave_id=M-S2': { slaves: [] },
     '/slaves?slave_id=M-S3': { slaves: [] },
     '/slaves?slave_id=a%2Fb': { slaves: [{ ...slave, id: 'a/b', more: 1 }] },
     '/list/agents': { total: 1, rows: [away] },
   }
-  const master = await answeringMaster(t, answers)
+  const master = await fakeMaster(t, answers)
   t.strictSame(await listAgents(master), [slave])
   t.strictSame(await agentDetails(master, 'a/b'), { ...slave, id: 'a/b', more: 1 })
   t.strictSame(await agentDetails(master, 'M-S2'), away)
@@ -73,13 +73,13 @@ t.test('agents are resolved from the lists of new and old masters', async t => {
 
 t.test('active frameworks are preferred to completed ones', async t => {
   const framework = (id: string, more: object = {}) => ({ id, name: 'web', ...more })
-  const answers: Answers = {
+  const answers: Responses = {
     '/frameworks': {
       frameworks: [framework('F1')],
       completed_frameworks: [framework('F2'), framework('F3', { name: 'old' })],
     },
   }
-  const master = await answeringMaster(t, answers)
+  const master = await fakeMaster(t, answers)
   t.strictSame(await resolveFramework(master, 'web'), { id: 'F1', name: 'web' })
   t.match(await resolveFramework(master, 'old'), { id: 'F3', state: 'completed' })
   await t.rejects(resolveFramework(master, 'x'), {
@@ -98,7 +98,7 @@ t.test('tasks are resolved by id and by name', async t => {
     webTask('c', { state: 'TASK_FINISHED', name: 'c' }),
   ]
   const asked: string[] = []
-  const answers: Answers = {
+  const answers: Responses = {
     '/tasks': (query: URLSearchParams) => {
       asked.push(query.toString())
       const [id, of] = ['task_id', 'framework_id'].map(name => query.get(name))
@@ -110,7 +110,7 @@ t.test('tasks are resolved by id and by name', async t => {
     },
     '/frameworks': { frameworks: [{ id: 'F2', name: 'two' }] },
   }
-  const master = await answeringMaster(t, answers)
+  const master = await fakeMaster(t, answers)
   const id = async (said: string) => (await resolveTask(master, said)).id
   t.equal(await id('a.2'), 'a.2')
   t.strictSame(asked.splice(0), ['task_id=a.2'], 'one that runs needs no other question')
@@ -140,7 +140,7 @@ t.test('tasks are resolved by id and by name', async t => {
 })
 
 t.test('an error status of a list is not mistaken for an old master', async t => {
-  const master = await answeringMaster(t, { '/list/tasks': new Refused(403, 'no') })
+  const master = await fakeMaster(t, { '/list/tasks': new ErrorResponse(403, 'no') })
   const Row = v.object({ id: v.string() })
   await t.rejects(fetchList(master, 'tasks', '', Row), { message: /returned HTTP 403: no$/ })
 })
@@ -162,10 +162,10 @@ t.test('long lists are fetched in pages', async t => {
     const from = Number(query.get('offset'))
     return rows.slice(from, from + Number(query.get('limit')))
   }
-  const answers: Answers = {
+  const answers: Responses = {
     '/list/tasks': (query: URLSearchParams) => ({ total: rows.length, rows: page(query) }),
   }
-  const master = await answeringMaster(t, answers)
+  const master = await fakeMaster(t, answers)
   const Row = v.object({ id: v.string() })
   t.strictSame((await fetchList(master, 'tasks', '', Row))?.map(({ id }) => id).at(-1), 't5000')
   t.equal((await fetchList(master, 'tasks', '', Row))?.length, 5_001)

@@ -2,13 +2,13 @@
 
 import t from 'tap'
 import { listCommand } from '../../../src/cli/services/list.ts'
-import { answeringMaster } from '../answering-master.ts'
+import { fakeMaster } from '../fake-master.ts'
 
 const framework = (name: string, webui_url: string, active = true) => ({ name, webui_url, active })
 
 t.test('the scheduler is discovered among the active frameworks', async t => {
   const answers: Record<string, unknown> = { '/v2/apps': { apps: [] } }
-  const master = await answeringMaster(t, answers)
+  const master = await fakeMaster(t, answers)
   const known = (...frameworks: object[]) => void (answers['/frameworks'] = { frameworks })
   known(
     framework('marathon', `http://${master.address}/`),

@@ -6,7 +6,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { Child } from '../../../src/cli/cluster/children.ts'
-import { replaceBuiltin } from '../running.ts'
+import { replaceBuiltin } from '../daemons.ts'
 
 /** Starts a program with this code. */
 function start(t: Test, code: string, more: Partial<ConstructorParameters<typeof Child>[0]> = {}) {

@@ -21,8 +21,8 @@ import {
 import { localCommand, withCluster } from '../../../src/cli/cluster/local.ts'
 import { parseAgentResources } from '../../../src/resources/parse.ts'
 import { Resources } from '../../../src/resources/resources.ts'
-import { replace, withoutPauses } from '../here.ts'
-import { errorsOf, heldPauses, ownProcess, replaceBuiltin, signals, until } from '../running.ts'
+import { replace, withoutPauses } from '../in-process.ts'
+import { errorsOf, heldPauses, ownProcess, replaceBuiltin, signals, until } from '../daemons.ts'
 import { failureOf, inTurn, printed, scripted } from '../scripted.ts'
 
 t.test('local agents get a share of the machine and separate port ranges', async t => {

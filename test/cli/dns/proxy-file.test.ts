@@ -8,8 +8,8 @@ import t from 'tap'
 import { type Logger, silentLogger } from '../../../src/base/log.ts'
 import { ProxyFile, defaultAccount } from '../../../src/cli/dns/proxy-file.ts'
 import { serve } from '../../agent/web-servers.ts'
-import { replace } from '../here.ts'
-import { heldPauses, until } from '../running.ts'
+import { replace } from '../in-process.ts'
+import { heldPauses, until } from '../daemons.ts'
 
 /** A log that keeps the fields of its warnings. */
 function warningLog() {

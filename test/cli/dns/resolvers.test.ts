@@ -7,8 +7,8 @@ import t, { type Test } from 'tap'
 import { framed } from '../../../src/cli/dns/dns-sockets.ts'
 import { forwardTo } from '../../../src/cli/dns/resolvers.ts'
 import { listen } from '../../agent/web-servers.ts'
-import { replace } from '../here.ts'
-import { until } from '../running.ts'
+import { replace } from '../in-process.ts'
+import { until } from '../daemons.ts'
 
 const ip = '127.0.0.1'
 

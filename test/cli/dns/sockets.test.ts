@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import t, { type Test } from 'tap'
 import { framed, listenForQueries } from '../../../src/cli/dns/dns-sockets.ts'
-import { replace } from '../here.ts'
+import { replace } from '../in-process.ts'
 import { failureOf } from '../scripted.ts'
 
 const ip = '127.0.0.1'

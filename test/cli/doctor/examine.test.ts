@@ -5,7 +5,7 @@ import t, { type Test } from 'tap'
 import { VERSION } from '../../../src/base/version.ts'
 import { doctorCommand } from '../../../src/cli/operator/doctor.ts'
 import { listen } from '../../agent/web-servers.ts'
-import { type Answers, answeringMaster, Refused } from '../answering-master.ts'
+import { type Responses, fakeMaster, ErrorResponse } from '../fake-master.ts'
 
 const none = { cpus: 0, gpus: 0, mem: 0, disk: 0 }
 const amounts = { resources: none, used_resources: none, offered_resources: none }
@@ -38,13 +38,13 @@ const overview = {
 
 /** A leading master with one agent; `answers` may be changed. */
 async function cluster(t: Test) {
-  const agent: Answers = {
+  const agent: Responses = {
     '/version': version,
     '/flags': { flags: { launcher: 'linux', isolation: 'cgroups/mem' } },
   }
-  const answers: Answers = { '/version': version }
-  const host = await answeringMaster(t, agent)
-  const master = await answeringMaster(t, answers)
+  const answers: Responses = { '/version': version }
+  const host = await fakeMaster(t, agent)
+  const master = await fakeMaster(t, answers)
   const [hostname, port] = ['host-1', 5051]
   const slave = { hostname, port, pid: `slave(1)@${host.address}`, active: true }
   Object.assign(answers, {
@@ -115,11 +115,11 @@ t.test('problems of masters, agents and machines are reported together', async t
 t.test('services, volumes and jobs are checked through their schedulers', async t => {
   const { master, answers } = await cluster(t)
   const job = { name: 'dump', state: 'idle', schedule: '', parents: [], disabled: false }
-  const workloads: Answers = {
+  const workloads: Responses = {
     '/v2/apps': { apps: [{ id: '/web', instances: 1, tasksRunning: 1 }] },
     '/v1/scheduler/jobs/summary': { jobs: [{ ...job, status: 'success' }] },
   }
-  const { address } = await answeringMaster(t, workloads)
+  const { address } = await fakeMaster(t, workloads)
   const register = (webui_url: string): void => {
     const rows = ['marathon', 'chronos'].map(name => ({
       id: name,
@@ -156,7 +156,7 @@ t.test('services, volumes and jobs are checked through their schedulers', async 
   register('')
   t.match(await doctor(), { status: 1, out: /its jobs could not be checked: it advertises no/ })
   t.match(await doctor(`--marathon=${address}`, `--chronos=${address}`), { out: both })
-  workloads['/v2/apps'] = new Refused(401)
+  workloads['/v2/apps'] = new ErrorResponse(401)
   t.match(await doctor(`--marathon=${address}`), { status: 1, out: /Pass valid credentials/ })
 })
 
@@ -167,7 +167,7 @@ t.test('a master that rejects requests or has no leader is reported', async t =>
     const { findings } = JSON.parse((ended as { out: string }).out)
     return findings.map(({ what, todo }: Record<string, string>) => [what, todo])
   }
-  answers['/list/overview'] = new Refused(401)
+  answers['/list/overview'] = new ErrorResponse(401)
   t.match(await found(), [
     ['cannot list agents, frameworks and tasks: 127.0.0.1', /^Pass '--principal' and/],
   ])
@@ -175,7 +175,7 @@ t.test('a master that rejects requests or has no leader is reported', async t =>
     ['the master rejects these credentials', /^Correct '--principal'/],
   ])
   answers['/list/overview'] = overview
-  answers['/replicated-log/health'] = new Refused(503, '1 of 3 masters vote.\nStart them.\n')
+  answers['/replicated-log/health'] = new ErrorResponse(503, '1 of 3 masters vote.\nStart them.\n')
   t.strictSame(await found(), [['1 of 3 masters vote', 'Start them.']])
   answers['/leader'] = { leading: false }
   answers['/replicated-log/health'] = 'ok'

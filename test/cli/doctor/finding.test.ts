@@ -1,12 +1,12 @@
 // Formatting of findings.
 
 import t from 'tap'
-import { findingsText, note, spanText, wrong } from '../../../src/cli/doctor/finding.ts'
+import { findingsText, note, spanText, problem } from '../../../src/cli/doctor/finding.ts'
 
 t.test('equal problems share a line, and notes come last', async t => {
-  const same = ['a', 'b', 'c', 'd', 'e'].map(each => wrong(each, 'ill', 'Mend it.'))
+  const same = ['a', 'b', 'c', 'd', 'e'].map(each => problem(each, 'ill', 'Mend it.'))
   t.equal(
-    findingsText([note('x\u001b', 'odd', 'Look.'), ...same, wrong('f', 'ill', 'Leave it.')]),
+    findingsText([note('x\u001b', 'odd', 'Look.'), ...same, problem('f', 'ill', 'Leave it.')]),
     'a, b, c and 2 more: ill. Mend it.\nf: ill. Leave it.\nnote: x?: odd. Look.\n',
   )
 })

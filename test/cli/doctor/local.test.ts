@@ -4,7 +4,7 @@ import fs from 'node:fs'
 import os from 'node:os'
 import t from 'tap'
 import { isLocal, inodeFindings, systemdFindings } from '../../../src/cli/doctor/local.ts'
-import { replaceBuiltin } from '../running.ts'
+import { replaceBuiltin } from '../daemons.ts'
 
 const lines = (found: readonly { where: string; what: string }[]) =>
   found.map(({ where, what }) => `${where}: ${what}`)

@@ -7,8 +7,8 @@ import { VERSION } from '../../../src/base/version.ts'
 import { examine } from '../../../src/cli/doctor/examine.ts'
 import { probe } from '../../../src/cli/doctor/probe.ts'
 import { serve } from '../../agent/web-servers.ts'
-import { Refused } from '../answering-master.ts'
-import { replaceBuiltin } from '../running.ts'
+import { ErrorResponse } from '../fake-master.ts'
+import { replaceBuiltin } from '../daemons.ts'
 import { refusal, type Script, scripted } from '../scripted.ts'
 
 const lines = (found: readonly { where: string; what: string }[]) =>
@@ -126,7 +126,7 @@ t.test('agents are probed without credentials, and reported in name order', asyn
     [address, 'f1', 'a:1', 'b:1', 'c:1'],
   )
   t.strictSame([...callers], [undefined])
-  script['GET /slaves'] = new Refused(500, 'It broke. Badly.')
+  script['GET /slaves'] = new ErrorResponse(500, 'It broke. Badly.')
   t.equal(
     (await found()).at(-1),
     `${address}: cannot list agents, frameworks and tasks: ${address} returned HTTP 500: It broke. Badly`,

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { clockFindings } from '../../../src/cli/doctor/clocks.ts'
-import { findingsText, note, wrong } from '../../../src/cli/doctor/finding.ts'
+import { findingsText, note, problem } from '../../../src/cli/doctor/finding.ts'
 import { clockSkew } from '../../../src/cli/doctor/probe.ts'
 import {
   diskFindings,
@@ -16,7 +16,7 @@ const lines = (found: readonly { where: string; what: string }[]) =>
   found.map(({ where, what }) => `${where}: ${what}`)
 
 t.test('findings at their thresholds', async t => {
-  const three = ['a', 'b', 'c'].map(each => wrong(each, 'ill', 'Mend it.'))
+  const three = ['a', 'b', 'c'].map(each => problem(each, 'ill', 'Mend it.'))
   t.equal(
     findingsText([...three, note('d', 'ill', 'Mend it.')]),
     'a, b, c: ill. Mend it.\nnote: d: ill. Mend it.\n',

@@ -6,14 +6,14 @@ import { executeFlags } from '../../../src/cli/execute/flags.ts'
 import { ExecuteScheduler } from '../../../src/cli/execute/scheduler.ts'
 import { Terminal } from '../../../src/cli/execute/terminal.ts'
 import { statusText, whyText } from '../../../src/cli/execute/text.ts'
-import { type Answers, answeringMaster } from '../answering-master.ts'
-import { replace } from '../here.ts'
+import { type Responses, fakeMaster } from '../fake-master.ts'
+import { replace } from '../in-process.ts'
 
 /** `asked`: called with the path of each file that is read. */
 const filesOf = (
   files: Readonly<Record<string, string>>,
   asked: (path: string) => unknown,
-): Answers => ({
+): Responses => ({
   '/files/read': (query: URLSearchParams) => {
     const path = query.get('path')!
     // These tasks have no rotated files.
@@ -27,7 +27,7 @@ const filesOf = (
 
 /** The output of a terminal during this work. */
 const printed = (
-  master: Awaited<ReturnType<typeof answeringMaster>>,
+  master: Awaited<ReturnType<typeof fakeMaster>>,
   work: (terminal: Terminal) => unknown,
   outputs = [{ executorId: 'hello', below: '' }],
   ...argv: string[]
@@ -48,7 +48,7 @@ const printed = (
 t.test('all output is printed before the final status, which starts on a new line', async t => {
   const asked = new Set<string>()
   const files = { stdout: 'one\ntwo', stderr: 'loud\n' }
-  const master = await answeringMaster(
+  const master = await fakeMaster(
     t,
     filesOf(files, path => asked.add(path)),
   )
@@ -81,7 +81,7 @@ t.test('each task of a group is followed while it runs', async t => {
   let isRead = (): void => {}
   const again = new Promise<void>(resolve => (isRead = resolve))
   const paths: string[] = []
-  const master = await answeringMaster(
+  const master = await fakeMaster(
     t,
     filesOf(files, path => {
       // The second round of questions, and not the last one, which asks for all of them as well.
@@ -102,22 +102,22 @@ t.test('each task of a group is followed while it runs', async t => {
 })
 
 t.test('a failure to read the last output is reported', async t => {
-  const master = await answeringMaster(t, { '/files/read': undefined })
+  const master = await fakeMaster(t, { '/files/read': undefined })
   const run = async (terminal: Terminal) => {
     terminal.launched('F1', 'S1')
     await terminal.ended()
   }
   t.strictSame(await printed(master, run), { status: 0, out: '', err: '' }, 'there is no file')
-  const broken = await answeringMaster(t, { '/files/read': 'no JSON' })
+  const broken = await fakeMaster(t, { '/files/read': 'no JSON' })
   t.match(await printed(broken, run), { err: /^Failed to read the end of the output: .+\n$/ })
 })
 
 t.test("the master's reasons for a missing offer are printed", async t => {
   const reason = (agents: number) => ({ reason: `reason ${agents}`, agents })
-  const answers: Answers = {
+  const answers: Responses = {
     '/offers/why?framework_id=F%2F1': { agents: 3, reasons: [reason(1), reason(2)] },
   }
-  const master = await answeringMaster(t, answers)
+  const master = await fakeMaster(t, answers)
   const why = async (id: string) => {
     let said: string | undefined
     await printed(master, async terminal => void (said = await terminal.whyNoOffer(id)))
@@ -155,7 +155,7 @@ t.test('a status update is printed with all its fields', async t => {
 })
 
 t.test("the exit status is 1 for a failed task, or the task's with --exit_status", async t => {
-  const master = await answeringMaster(t, {})
+  const master = await fakeMaster(t, {})
   let [failure, ending]: [object | undefined, string] = [undefined, 'stop']
   const seen: unknown[] = []
   // The scheduler ends in its first turn, as if its task had.

@@ -8,8 +8,8 @@ import * as change from '../../../src/cli/jobs/change.ts'
 import * as jobs from '../../../src/cli/jobs/jobs.ts'
 import { noContent } from '../../../src/jobs/api/responses.ts'
 import { listen } from '../../agent/web-servers.ts'
-import { answeringMaster, Refused } from '../answering-master.ts'
-import { commandsHere, withoutPauses } from '../here.ts'
+import { fakeMaster, ErrorResponse } from '../fake-master.ts'
+import { inProcessCommands, withoutPauses } from '../in-process.ts'
 
 const TIDY = {
   name: 'tidy',
@@ -45,12 +45,12 @@ t.test('run resolves a partial name and waits through retries', async t => {
       { ...TIDY, name: 'once', disabled: true, schedule: 'R0/2026/PT1H' },
     ],
   }
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     '/v1/scheduler/jobs/summary': summary,
     '/v1/scheduler/job/history/tidy': () =>
       histories.length > 1 ? histories.shift() : histories[0],
     '/v1/scheduler/job/tidy': (query: URLSearchParams) =>
-      query.get('arguments') === '-x' ? {} : new Refused(400, '{"message":"no"}'),
+      query.get('arguments') === '-x' ? {} : new ErrorResponse(400, '{"message":"no"}'),
   })
   const chronos = `--chronos=${master.address}`
   t.match(
@@ -70,7 +70,7 @@ t.test('run resolves a partial name and waits through retries', async t => {
 })
 
 t.test('add sorts parents first; disable, enable, kill and delete report their effect', async t => {
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     '/v1/scheduler/jobs/summary': {
       jobs: [
         { ...TIDY, state: '1 running' },
@@ -132,7 +132,7 @@ t.test('add prints the warnings of the scheduler', async t => {
   const server = createServer(({ method }, response) =>
     method === 'POST' ? response.writeHead(status, headers).end() : response.end('{"jobs":[]}'),
   )
-  const { outcome, run } = commandsHere(t, `--chronos=127.0.0.1:${await listen(t, server)}`)
+  const { outcome, run } = inProcessCommands(t, `--chronos=127.0.0.1:${await listen(t, server)}`)
   const path = join(t.testdir({ 'a.json': '{"name":"a"}' }), 'a.json')
   t.match(await outcome(change.addCommand, path), {
     out: 'a: added\n',
@@ -145,7 +145,7 @@ t.test('add prints the warnings of the scheduler', async t => {
 })
 
 t.test('add warns if it enables a disabled job', async t => {
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     '/v1/scheduler/jobs/summary': { jobs: [{ ...TIDY, disabled: true }] },
   })
   const file = join(t.testdir({ 'tidy.json': '{"name":"tidy"}' }), 'tidy.json')

@@ -13,8 +13,8 @@ import {
 } from '../../../src/cli/jobs/change.ts'
 import { historyCommand, listCommand, runCommand } from '../../../src/cli/jobs/jobs.ts'
 import { logsCommand } from '../../../src/cli/jobs/logs.ts'
-import { Refused } from '../answering-master.ts'
-import { replace } from '../here.ts'
+import { ErrorResponse } from '../fake-master.ts'
+import { replace } from '../in-process.ts'
 import {
   answerWith,
   countedPauses,
@@ -52,9 +52,9 @@ const chronos = (t: Test, script: Script = {}) =>
   scripted(t, ['chronos', 'master'], {
     [JOBS]: jobs(job('tidy')),
     [HISTORY]: [],
-    'PUT /v1/scheduler/job/tidy': new Refused(204),
-    'POST /v1/scheduler/iso8601': new Refused(204),
-    'POST /v1/scheduler/dependency': new Refused(204),
+    'PUT /v1/scheduler/job/tidy': new ErrorResponse(204),
+    'POST /v1/scheduler/iso8601': new ErrorResponse(204),
+    'POST /v1/scheduler/dependency': new ErrorResponse(204),
     ...script,
   })
 
@@ -235,7 +235,7 @@ t.test(
       'POST /v1/scheduler/iso8601 {"name":"tidy"}',
       'POST /v1/scheduler/dependency {"name":"b","parents":["a"]}',
     ])
-    script['POST /v1/scheduler/iso8601'] = new Refused(503)
+    script['POST /v1/scheduler/iso8601'] = new ErrorResponse(503)
     t.equal(await told(addCommand, path), `unavailable: ${address} returned HTTP 503`)
     t.equal(changes().length, 1, 'a scheduler that is away is not asked for the rest')
     for (const wrong of ['text', 'number'].map(name => join(directory, name)))

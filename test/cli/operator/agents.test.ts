@@ -3,7 +3,7 @@
 import t, { type Test } from 'tap'
 import * as agents from '../../../src/cli/operator/agents.ts'
 import { listCommand } from '../../../src/cli/operator/agents.ts'
-import { answeringMaster, Refused } from '../answering-master.ts'
+import { fakeMaster, ErrorResponse } from '../fake-master.ts'
 import { jsonLines, printed, type Script, scripted } from '../scripted.ts'
 
 const SLAVE = { id: 'M-S1', hostname: 'host-7', pid: 'slave(1)@10.0.0.7:5051', active: true }
@@ -29,7 +29,7 @@ t.test(
         slaves: query.get('slave_id') === 'M-S2' ? [] : [SLAVE],
       }),
     }
-    const master = await answeringMaster(t, answers)
+    const master = await fakeMaster(t, answers)
     t.equal(
       await master.run(agents.listCommand, '--all'),
       `Agent ID  Hostname  Active  State        Tasks  Free CPUs  Free MB  Free disk MB
@@ -58,7 +58,7 @@ M-S2      host-8    False   unreachable  2      3.3/4      32/64    100/100
       { type: 'MARK_AGENT_GONE', mark_agent_gone: { agent_id: { value: 'M-S2' } } },
     ])
     master.calls.length = 0
-    answers['/api/v1'] = () => (master.calls.length === 1 ? new Refused(400) : '')
+    answers['/api/v1'] = () => (master.calls.length === 1 ? new ErrorResponse(400) : '')
     t.match(await master.run(agents.goneCommand, 'host-8', '--yes'), 'is gone')
     t.match(master.calls[1], { type: /^AGENT_GONE$/ }, 'an old master gets the name that it knows')
   },

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { withConfig } from '../../../src/cli/client/settings.ts'
 import { runMesos } from '../../../src/cli/mesos.ts'
-import { replace } from '../here.ts'
-import { ownProcess } from '../running.ts'
+import { replace } from '../in-process.ts'
+import { ownProcess } from '../daemons.ts'
 import { jsonLines, printed } from '../scripted.ts'
 
 /** Makes this text the configuration file, and these variables the whole environment. */

@@ -15,8 +15,8 @@ import { drainText } from '../../../src/cli/operator/drain-progress.ts'
 import type { Command } from '../../../src/cli/shell/main.ts'
 import { localTime } from '../../../src/cli/shell/time.ts'
 import type { AgentDrain } from '../../../src/messages/draining.ts'
-import { type Answers, answeringMaster, Refused } from '../answering-master.ts'
-import { withoutPauses } from '../here.ts'
+import { type Responses, fakeMaster, ErrorResponse } from '../fake-master.ts'
+import { withoutPauses } from '../in-process.ts'
 import { countedPauses, inTurn, jsonLines, printed, type Script, scripted } from '../scripted.ts'
 
 const agent = (n: number, hostname: string, more = {}) => ({
@@ -209,7 +209,7 @@ t.test('mesos drain prints each reason for waiting once', async t => {
     { state: 'DRAINED' },
   ]
   let asked = -1
-  const answers: Answers = {
+  const answers: Responses = {
     '/slaves': (query: URLSearchParams) => {
       if (!query.has('slave_id')) return { slaves: [agent] }
       const look = looks[++asked]
@@ -227,7 +227,7 @@ t.test('mesos drain prints each reason for waiting once', async t => {
     }),
     '/registrar(1)/registry': { gone: [{ id: { value: 'M-S0' } }] },
   }
-  const master = await answeringMaster(t, answers)
+  const master = await fakeMaster(t, answers)
   withoutPauses(t)
   t.strictSame(await master.outcome(drainCommand, 'host'), {
     status: 0,
@@ -315,7 +315,7 @@ t.test('--json prints each drain state once, also while no master responds', asy
       at('DRAINING'),
       at('DRAINING'),
       at('DRAINING'),
-      new Refused(503),
+      new ErrorResponse(503),
       at('DRAINED'),
     ),
     'GET /drains': inTurn(drains('one'), drains('one'), drains('two')),

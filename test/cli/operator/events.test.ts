@@ -6,8 +6,8 @@ import { encodeRecord } from '../../../src/base/record-io.ts'
 import { EventLines } from '../../../src/cli/operator/events-text.ts'
 import { eventsCommand } from '../../../src/cli/operator/events.ts'
 import { listen } from '../../agent/web-servers.ts'
-import { answeringMaster, Refused } from '../answering-master.ts'
-import { commandsHere, replace, terminal, withoutPauses } from '../here.ts'
+import { fakeMaster, ErrorResponse } from '../fake-master.ts'
+import { inProcessCommands, replace, terminal, withoutPauses } from '../in-process.ts'
 import { countedPauses, inTurn, type Script, scripted } from '../scripted.ts'
 
 const recordOf = (event: object) => Buffer.from(encodeRecord(JSON.stringify(event))).toString()
@@ -17,7 +17,7 @@ const updated = (state: string) => ({
 })
 
 t.test('the command reconnects until it meets a fatal error', async t => {
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     '/master/health': 'ok',
     '/api/v1': recordOf(updated('TASK_LOST')),
   })
@@ -40,7 +40,7 @@ t.test('the command reconnects until it meets a fatal error', async t => {
 
 t.test('an error of the first connection, or with --once, is fatal', async t => {
   const answers: Record<string, unknown> = { '/master/health': 'ok' }
-  const master = await answeringMaster(t, answers)
+  const master = await fakeMaster(t, answers)
   master.refusal = [503, 'soon']
   await t.rejects(master.run(eventsCommand), {
     code: 'unavailable',
@@ -60,7 +60,7 @@ t.test('an error of the first connection, or with --once, is fatal', async t => 
 
 t.test('task states are coloured in a terminal', async t => {
   const states = ['TASK_FAILED', 'TASK_GONE_BY_OPERATOR', 'TASK_RUNNING', 'TASK_STAGING']
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     '/api/v1': states.map(state => recordOf(updated(state))).join(''),
   })
   terminal(t)
@@ -84,7 +84,7 @@ t.test('a closed connection is reported as no response', async t => {
     else request.socket.destroy()
   })
   const master = `--master=127.0.0.1:${await listen(t, server)}`
-  await t.rejects(commandsHere(t, master).outcome(eventsCommand), {
+  await t.rejects(inProcessCommands(t, master).outcome(eventsCommand), {
     code: 'unreachable',
     message: /^No response from 127\.0\.0\.1:\d+: socket hang up\.$/,
   })
@@ -170,7 +170,7 @@ t.test('events are printed with the names of agents and frameworks', async t => 
 
 t.test('only events that contain all words are printed', async t => {
   const records = EVENTS.map(event => Buffer.from(encodeRecord(JSON.stringify(event))).toString())
-  const master = await answeringMaster(t, { '/master/health': 'ok', '/api/v1': records.join('') })
+  const master = await fakeMaster(t, { '/master/health': 'ok', '/api/v1': records.join('') })
   t.match(
     await master.run(eventsCommand, '--once', 'HOST-7', 'failed'),
     /^[\d:]{8} {2}task t.*exited\n$/,
@@ -268,7 +268,7 @@ t.test('a terminal gets a notice on connection and reconnection', async t => {
   )
   t.equal(err, `Waiting for events from ${address}.\n`)
   countedPauses(t)
-  script['POST /api/v1'] = inTurn('', '', new Refused(401))
+  script['POST /api/v1'] = inTurn('', '', new ErrorResponse(401))
   const said = t.capture(process.stderr, 'write', () => true)
   await told(eventsCommand)
   t.equal(said()[2]!.args[0], `Reconnected to ${address}.\n`)

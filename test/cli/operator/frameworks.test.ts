@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import * as frameworks from '../../../src/cli/operator/frameworks.ts'
-import { answeringMaster } from '../answering-master.ts'
+import { fakeMaster } from '../fake-master.ts'
 
 t.test('frameworks are listed, inspected and removed, also on an old master', async t => {
   const framework = (id: string, active: boolean, more = {}) => ({
@@ -12,7 +12,7 @@ t.test('frameworks are listed, inspected and removed, also on an old master', as
     active,
     ...more,
   })
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     '/frameworks': {
       frameworks: [framework('F1', true, { tasks: [{}, {}] }), framework('F2', false)],
       completed_frameworks: [framework('F3', false)],

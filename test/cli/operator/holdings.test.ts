@@ -6,7 +6,7 @@ import {
   giveBackCommand,
   holdingsCommand,
 } from '../../../src/cli/operator/holdings.ts'
-import { answeringMaster } from '../answering-master.ts'
+import { fakeMaster } from '../fake-master.ts'
 import { countedPauses, type Script, scripted } from '../scripted.ts'
 
 t.test('the table shows age and creator where known', t => {
@@ -53,7 +53,7 @@ const held = (role: string, more: object = {}) => ({
 })
 
 t.test('holdings lists pending releases, and --unused filters', async t => {
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     '/holdings': {
       holdings: [held('db', { frameworks: FRAMEWORKS }), held('old')],
       giving_back: [
@@ -71,13 +71,13 @@ t.test('holdings lists pending releases, and --unused filters', async t => {
   const unused = await master.run(holdingsCommand, '--unused')
   t.match(unused, /^old /m)
   t.notMatch(unused, /^db /m)
-  const none = await answeringMaster(t, { '/holdings': { holdings: [], giving_back: [] } })
+  const none = await fakeMaster(t, { '/holdings': { holdings: [], giving_back: [] } })
   t.equal(await none.run(holdingsCommand), 'Nothing is reserved.\n')
 })
 
 t.test('give-back destroys volumes only with --destroy_data', async t => {
   const holdings = ['a', 'b', 'c', 'd', 'e', 'f'].map(volume => held('db/dev', { volume }))
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     '/slaves': { slaves: [SLAVE] },
     '/holdings': { holdings: [...holdings, held('eng')], giving_back: [] },
     '/give-back': 'done\n',

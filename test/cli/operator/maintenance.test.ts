@@ -3,7 +3,7 @@
 import t from 'tap'
 import { resolveMachine, withoutMachines } from '../../../src/cli/operator/machines.ts'
 import * as maintenance from '../../../src/cli/operator/maintenance.ts'
-import { answeringMaster } from '../answering-master.ts'
+import { fakeMaster } from '../fake-master.ts'
 
 const SLAVE = { id: 'M-S1', hostname: 'host-7', pid: 'slave(1)@10.0.0.7:5051', active: true }
 
@@ -11,7 +11,7 @@ t.test('scheduling changes only the given hosts', async t => {
   const unavailability = { start: { nanoseconds: 1e18 } }
   const other = { machine_ids: [{ hostname: 'host-8' }], unavailability }
   const windows = [{ machine_ids: [{ hostname: 'HOST-7', ip: '10.0.0.7' }], unavailability }, other]
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     '/slaves': { slaves: [SLAVE] },
     '/maintenance/schedule': { windows },
     '/maintenance/status': {
@@ -72,7 +72,7 @@ host-8    down     -
     code: 'conflict',
     hint: /maintenance status/,
   })
-  const idle = await answeringMaster(t, {
+  const idle = await fakeMaster(t, {
     '/maintenance/schedule': {},
     '/maintenance/status': {},
   })

@@ -4,11 +4,11 @@ import t from 'tap'
 import type { Flags } from '../../../src/base/flags.ts'
 import { quotaCommand, weightCommand } from '../../../src/cli/operator/quota.ts'
 import { rolesCommand } from '../../../src/cli/operator/roles.ts'
-import { answeringMaster, answeringMaster as master } from '../answering-master.ts'
+import { fakeMaster, fakeMaster as master } from '../fake-master.ts'
 
 t.test('roles are listed with their shares', async t => {
   const role = { name: 'eng', weight: 2, frameworks: ['F1'] }
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     '/roles': {
       roles: [
         {
@@ -27,7 +27,7 @@ eng   2       1           cpus:1  -        -         cpus:4      cpus:8;mem:64
 db    2       0           -       -        -         -           -
 `,
   )
-  const none = await answeringMaster(t, { '/roles': { roles: [] } })
+  const none = await fakeMaster(t, { '/roles': { roles: [] } })
   t.match(await none.run(rolesCommand), /^No role has/)
 })
 

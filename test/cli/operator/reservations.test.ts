@@ -3,7 +3,7 @@
 import t from 'tap'
 import { reserveCommand, unreserveCommand } from '../../../src/cli/operator/reservations.ts'
 import * as volumes from '../../../src/cli/operator/volumes.ts'
-import { answeringMaster } from '../answering-master.ts'
+import { fakeMaster } from '../fake-master.ts'
 
 const SLAVE = { id: 'M-S1', hostname: 'host-7', pid: 'slave(1)@10.0.0.7:5051', active: true }
 
@@ -25,7 +25,7 @@ t.test('reserve and unreserve send the given resources', async t => {
     ...SLAVE,
     reserved_resources_full: { eng: [reserved('cpus', 2), reserved('mem', 64)] },
   }
-  const master = await answeringMaster(t, { '/slaves': { slaves: [slave] } })
+  const master = await fakeMaster(t, { '/slaves': { slaves: [slave] } })
   t.equal(
     await master.run(reserveCommand, 'host', 'eng', 'cpus:2;mem:64'),
     "Reserved for role 'eng' on host-7: cpus:2;mem:64\n",
@@ -66,7 +66,7 @@ t.test('volume create requires enough reserved disk', async t => {
       disk: { persistence: { id }, volume: { container_path: id, mode: 'RW' } },
     })
   const eng = [reserved('disk', 1024), disk('db-1'), disk('db-2')]
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     '/slaves': { slaves: [{ ...SLAVE, reserved_resources_full: { eng } }] },
   })
   await master.run(volumes.createCommand, 'host', 'eng', 'new', '1GB')

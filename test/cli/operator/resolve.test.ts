@@ -2,11 +2,11 @@
 
 import t from 'tap'
 import { resolveCommand } from '../../../src/cli/operator/resolve.ts'
-import { answeringMaster } from '../answering-master.ts'
+import { fakeMaster } from '../fake-master.ts'
 
 t.test('the leader is resolved from --master or the argument', async t => {
   const answers: Record<string, unknown> = { '/master/health': '' }
-  const master = await answeringMaster(t, answers)
+  const master = await fakeMaster(t, answers)
   t.equal(await master.run(resolveCommand), `${master.address}\n`)
   t.equal(await master.run(resolveCommand, master.address), `${master.address}\n`)
   const secret = '--cluster_secret=0123456789abcdef0123456789abcdef'

@@ -6,9 +6,9 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { PassThrough } from 'node:stream'
 import t, { type Test } from 'tap'
 import { scpCommand } from '../../../src/cli/operator/scp.ts'
-import { type Answers, answeringMaster } from '../answering-master.ts'
-import { replace } from '../here.ts'
-import { replaceBuiltin } from '../running.ts'
+import { type Responses, fakeMaster } from '../fake-master.ts'
+import { replace } from '../in-process.ts'
+import { replaceBuiltin } from '../daemons.ts'
 import { jsonLines, type Script, scripted } from '../scripted.ts'
 
 t.test('files are copied once per host, and failures are counted', async t => {
@@ -29,8 +29,8 @@ case "$4" in bad:*) echo lost; echo 'no route' >&2; exit 1;; odd:*) exit 7;; esa
     pid: `slave(1)@h:${n}`,
     active: true,
   })
-  const answers: Answers = { '/slaves': { slaves: ['one', 'one', 'two'].map(slave) } }
-  const master = await answeringMaster(t, answers)
+  const answers: Responses = { '/slaves': { slaves: ['one', 'one', 'two'].map(slave) } }
+  const master = await fakeMaster(t, answers)
   const copy = () => master.outcome(scpCommand, '--at_once=1', 'a', '/to')
   t.strictSame(await copy(), {
     status: 0,

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { whyCommand } from '../../../src/cli/operator/why.ts'
-import { answeringMaster } from '../answering-master.ts'
+import { fakeMaster } from '../fake-master.ts'
 
 t.test('reasons are printed with their amounts and expiry', async t => {
   const reason = { code: 'c', framework_id: 'F1', framework: 'web', role: 'eng', agents: 2 }
@@ -17,7 +17,7 @@ t.test('reasons are printed with their amounts and expiry', async t => {
     ],
   }
   const answers: Record<string, unknown> = { '/why?framework=web': why }
-  const master = await answeringMaster(t, answers)
+  const master = await fakeMaster(t, answers)
   t.equal(
     await master.run(whyCommand, '--framework=web'),
     `Framework web

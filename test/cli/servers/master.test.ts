@@ -7,8 +7,8 @@ import t, { type Test } from 'tap'
 import { parseFlags } from '../../../src/base/flags.ts'
 import { masterCommand } from '../../../src/cli/servers/master.ts'
 import { listen } from '../../agent/web-servers.ts'
-import { directory } from '../logs.ts'
-import { running, until } from '../running.ts'
+import { directory } from '../log/logs.ts'
+import { running, until } from '../daemons.ts'
 
 /** The address of a server that never answers. */
 const silent = async (t: Test) => `127.0.0.1:${await listen(t, createServer())}`

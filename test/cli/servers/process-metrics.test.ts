@@ -4,8 +4,8 @@ import promises from 'node:fs/promises'
 import t from 'tap'
 import type { Metrics } from '../../../src/actors/metrics.ts'
 import { measureDisk, measureProcess } from '../../../src/cli/servers/process-metrics.ts'
-import { withoutPauses } from '../here.ts'
-import { replaceBuiltin } from '../running.ts'
+import { withoutPauses } from '../in-process.ts'
+import { replaceBuiltin } from '../daemons.ts'
 
 t.test('process and disk metrics are in seconds and bytes', async t => {
   const gauges = new Map<string, { read: () => unknown; about: unknown }>()

@@ -13,9 +13,9 @@ import { masterCommand } from '../../../src/cli/servers/master.ts'
 import { Scheduler } from '../../../src/framework/scheduler.ts'
 import { Chronos } from '../../../src/jobs/chronos.ts'
 import { listen } from '../../agent/web-servers.ts'
-import { forgetSignals, replace } from '../here.ts'
-import { directory } from '../logs.ts'
-import { begin, errorsOf, replaceBuiltin, running, until } from '../running.ts'
+import { restoreSignalListeners, replace } from '../in-process.ts'
+import { directory } from '../log/logs.ts'
+import { begin, errorsOf, replaceBuiltin, running, until } from '../daemons.ts'
 import { failureOf } from '../scripted.ts'
 import { wireZooKeeper } from '../../zookeeper/wire-zookeeper.ts'
 
@@ -23,7 +23,7 @@ import { wireZooKeeper } from '../../zookeeper/wire-zookeeper.ts'
 const silent = async (t: Test) => `127.0.0.1:${await listen(t, createServer())}`
 
 t.test('a daemon does not start with a missing work_dir', async t => {
-  forgetSignals(t)
+  restoreSignalListeners(t)
   const path = join(directory(t), 'none')
   const where = [`--work_dir=${path}`, '--ip=127.0.0.1', '--port=0', '--quiet']
   const master = `--master=${await silent(t)}`

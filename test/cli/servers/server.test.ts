@@ -19,9 +19,9 @@ import { masterCommand } from '../../../src/cli/servers/master.ts'
 import { openLog } from '../../../src/cli/servers/server-log.ts'
 import { addresses, serve, type Server } from '../../../src/cli/servers/server.ts'
 import { viewLog } from '../../../src/log/log.ts'
-import { forgetSignals, replace, withoutPauses } from '../here.ts'
-import { directory } from '../logs.ts'
-import { replaceBuiltin, running, until } from '../running.ts'
+import { restoreSignalListeners, replace, withoutPauses } from '../in-process.ts'
+import { directory } from '../log/logs.ts'
+import { replaceBuiltin, running, until } from '../daemons.ts'
 import { failureOf } from '../scripted.ts'
 
 t.test('a single replica initializes its log and votes', async t => {
@@ -86,7 +86,7 @@ t.test('the failure of an essential actor exits with 1', async t => {
       throw new Error('broken')
     }
   }
-  forgetSignals(t)
+  restoreSignalListeners(t)
   const socket = join(directory(t), 'socket')
   const status = await serve(
     'agent',
@@ -234,7 +234,7 @@ async function served(flags: object, use: (server: Server) => void) {
 }
 
 t.test('shutdown is graceful, and the exit status reflects its reason', async t => {
-  forgetSignals(t)
+  restoreSignalListeners(t)
   for (const [why, status] of [
     ['done', 0],
     ['SIGTERM', 0],
@@ -254,7 +254,7 @@ t.test('shutdown is graceful, and the exit status reflects its reason', async t 
 })
 
 t.test('a daemon reports its host name and log file, and accepts both cluster secrets', async t => {
-  forgetSignals(t)
+  restoreSignalListeners(t)
   const [secret, old] = ['n', 'o'].map(letter => letter.repeat(32)) as [string, string]
   const flags = {
     hostname: 'host.example',

@@ -5,7 +5,7 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
 import { listen } from '../../agent/web-servers.ts'
-import { directory } from '../logs.ts'
+import { directory } from '../log/logs.ts'
 import { OneProcess } from '../one-process.ts'
 
 t.test('a master rejects unsupported flags of Mesos, and a missing whitelist', async t => {

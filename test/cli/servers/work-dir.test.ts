@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { UserError } from '../../../src/base/errors.ts'
 import { checkDirectory, makeDirectory, quote } from '../../../src/cli/servers/work-dir.ts'
-import { replaceBuiltin } from '../running.ts'
+import { replaceBuiltin } from '../daemons.ts'
 
 function refusal(run: () => void): UserError {
   try {

@@ -7,8 +7,8 @@ import { restartCommand, rollbackCommand, scaleCommand } from '../../../src/cli/
 import { historyCommand } from '../../../src/cli/services/history.ts'
 import { inspectCommand, listCommand } from '../../../src/cli/services/list.ts'
 import { logsCommand } from '../../../src/cli/services/logs.ts'
-import { Refused } from '../answering-master.ts'
-import { replace } from '../here.ts'
+import { ErrorResponse } from '../fake-master.ts'
+import { replace } from '../in-process.ts'
 import {
   countedPauses,
   inTurn,
@@ -165,7 +165,7 @@ t.test('a rejection by the scheduler is reported with all its reasons', async t 
     [refusal(300, { message: 'Elsewhere' }), 'unavailable: Elsewhere'],
     [refusal(401, { message: 'Who?' }), `unauthenticated: ${address} requires authentication.`],
     [refusal(500, { error: 1 }), `unavailable: ${address} returned HTTP 500: {"error":1}`],
-    [new Refused(502, 'proxy'), `unavailable: ${address} returned HTTP 502: proxy`],
+    [new ErrorResponse(502, 'proxy'), `unavailable: ${address} returned HTTP 502: proxy`],
     [
       { version: V2 },
       `invalid_value: Unexpected response from ${address}: expected mesos-marathon.`,
@@ -255,7 +255,7 @@ t.test('waiting ends on a timeout or an authentication error', async t => {
     'timeout: Deployment D1 has not finished yet. It continues in the background.',
   )
   t.strictSame(pauses(), [300, 300, 300])
-  script['GET /v2/deployments'] = new Refused(401)
+  script['GET /v2/deployments'] = new ErrorResponse(401)
   t.match(await told(restartCommand, 'web'), /^unauthenticated: /)
   t.strictSame(pauses(), [])
 })

@@ -8,7 +8,7 @@ import t, { type Test } from 'tap'
 import { composeFile, overrideText } from '../../../src/cli/services/compose-file.ts'
 import { rollbackCommand } from '../../../src/cli/services/rollback.ts'
 import { listen } from '../../agent/web-servers.ts'
-import { commandsHere, replace } from '../here.ts'
+import { inProcessCommands, replace } from '../in-process.ts'
 import { failureOf } from '../scripted.ts'
 
 const FILE = 'name: My_Shop\nservices:\n  web: {command: serve}\n'
@@ -22,7 +22,7 @@ function inDirectory(t: Test, files: Parameters<Test['testdir']>[0]): void {
 
 async function withoutServices(t: Test) {
   const server = createServer((_, response) => response.writeHead(404).end())
-  return commandsHere(t, `--marathon=127.0.0.1:${await listen(t, server)}`)
+  return inProcessCommands(t, `--marathon=127.0.0.1:${await listen(t, server)}`)
 }
 
 t.test('.env may name the file', async t => {

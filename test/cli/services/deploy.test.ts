@@ -5,7 +5,7 @@ import t, { type Test } from 'tap'
 import { deployCommand } from '../../../src/cli/services/deploy.ts'
 import { rollbackCommand } from '../../../src/cli/services/rollback.ts'
 import { ON_EVERY_AGENT } from '../../../src/services/model/app.ts'
-import { replace } from '../here.ts'
+import { replace } from '../in-process.ts'
 import {
   answerWith,
   countedPauses,

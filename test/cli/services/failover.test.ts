@@ -5,7 +5,7 @@ import t, { type Test } from 'tap'
 import { runCommand } from '../../../src/cli/jobs/jobs.ts'
 import { restartCommand } from '../../../src/cli/services/change.ts'
 import { listen } from '../../agent/web-servers.ts'
-import { commandsHere, withoutPauses } from '../here.ts'
+import { inProcessCommands, withoutPauses } from '../in-process.ts'
 
 /** A master and two schedulers. The first scheduler dies when it has accepted a change, and the master then names the second. */
 async function cluster(t: Test, name: string, answer: (url: string, isLater: boolean) => unknown) {
@@ -26,7 +26,7 @@ async function cluster(t: Test, name: string, answer: (url: string, isLater: boo
     response.end(JSON.stringify({ frameworks: [{ name, active: true, webui_url }] }))
   })
   withoutPauses(t, 500)
-  return commandsHere(t, `--master=127.0.0.1:${await listen(t, master)}`)
+  return inProcessCommands(t, `--master=127.0.0.1:${await listen(t, master)}`)
 }
 
 t.test('waiting for a deployment continues with the new leader', async t => {

@@ -2,8 +2,8 @@
 
 import t, { type Test } from 'tap'
 import { logsCommand } from '../../../src/cli/services/logs.ts'
-import { Refused } from '../answering-master.ts'
-import { replace, withoutPauses } from '../here.ts'
+import { ErrorResponse } from '../fake-master.ts'
+import { replace, withoutPauses } from '../in-process.ts'
 import { jsonLines, printed, scripted } from '../scripted.ts'
 
 const task = (id: string, state = 'TASK_RUNNING', more: object = {}) => ({
@@ -30,7 +30,7 @@ async function cluster(t: Test, tasks: ReturnType<typeof task>[]) {
     'GET /tasks': { tasks },
     'GET /files/browse': [],
     'GET /files/read': (query: URLSearchParams) => {
-      if (query.get('agent_id') === 'away') return new Refused(502, 'Agent is away.')
+      if (query.get('agent_id') === 'away') return new ErrorResponse(502, 'Agent is away.')
       const text = { stdout: 'first\nlast', stderr: '' }[query.get('path')!.split('/').at(-1)!]
       const offset = Number(query.get('offset'))
       if (text === undefined) return undefined
@@ -82,7 +82,7 @@ t.test('following prints the whole output of a short-lived instance, once', asyn
   const lines: string[] = []
   const steps = [
     () => ({ total: 2, rows: [...tasks] }),
-    () => new Refused(503, 'No leader.'),
+    () => new ErrorResponse(503, 'No leader.'),
     // A new leader learns of an old task late.
     () => void tasks.push(crashed('new', Date.now() / 1_000), crashed('relearned', 3)),
   ]

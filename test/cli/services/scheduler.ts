@@ -7,7 +7,7 @@ import type { Test } from 'tap'
 import { bodyText, type HttpResponse } from '../../../src/actors/http.ts'
 import { listen } from '../../agent/web-servers.ts'
 import { Services, type ServiceOptions } from '../../services/services.ts'
-import { commandsHere, replace, withoutPauses } from '../here.ts'
+import { inProcessCommands, replace, withoutPauses } from '../in-process.ts'
 
 /** Virtual time that passes with each request to the scheduler. */
 const STEP_MS = 500
@@ -50,6 +50,6 @@ export async function scheduler(t: Test, options: ServiceOptions = {}) {
   replace(t, Date, 'now', () => elapsedMs)
   const path = join(t.testdir(), 'compose.yaml')
   const write = (text: string): void => writeFileSync(path, text)
-  const commands = commandsHere(t, `--marathon=${address}`, `--master=${master}`)
+  const commands = inProcessCommands(t, `--marathon=${address}`, `--master=${master}`)
   return { bed, path, write, address, ...commands }
 }

@@ -7,7 +7,7 @@ import { App } from '../../../src/cli/services/api.ts'
 import { listCommand } from '../../../src/cli/services/list.ts'
 import { programOf, stateText } from '../../../src/cli/services/status.ts'
 import { listen } from '../../agent/web-servers.ts'
-import { commandsHere } from '../here.ts'
+import { inProcessCommands } from '../in-process.ts'
 
 const HEALTHY = { instances: 2, tasksRunning: 2, version: '2026-01-01T00:00:00.000Z', cmd: 'serve' }
 const deployments = [{ id: 'D1' }]
@@ -24,7 +24,7 @@ const STATES = {
 t.test('the list shows the state of each service', async t => {
   const apps = Object.entries(STATES).map(([id, [more]]) => ({ ...HEALTHY, id, ...more }))
   const server = createServer((_, response) => response.end(JSON.stringify({ apps })))
-  const { run } = commandsHere(t, `--marathon=127.0.0.1:${await listen(t, server)}`)
+  const { run } = inProcessCommands(t, `--marathon=127.0.0.1:${await listen(t, server)}`)
   const [head, ...lines] = String(await run(listCommand))
     .trimEnd()
     .split('\n')

@@ -9,8 +9,8 @@ import { masterFlag } from '../../../src/cli/client/master-flag.ts'
 import { withConfig } from '../../../src/cli/client/settings.ts'
 import { type AnyCommand, main } from '../../../src/cli/shell/main.ts'
 import { withUnderscores } from '../../../src/cli/shell/short.ts'
-import { replace } from '../here.ts'
-import { ownProcess, replaceBuiltin } from '../running.ts'
+import { replace } from '../in-process.ts'
+import { ownProcess, replaceBuiltin } from '../daemons.ts'
 import { printed } from '../scripted.ts'
 
 /** Makes this text the configuration file, and these variables the whole environment. */

@@ -9,7 +9,7 @@ import { isInteractive } from '../../../src/cli/shell/output.ts'
 import { clean, cleanLines, table } from '../../../src/cli/shell/table.ts'
 import { bytesText, cpuTimeText } from '../../../src/cli/shell/units.ts'
 import { write } from '../../../src/cli/shell/write.ts'
-import { commandsHere } from '../here.ts'
+import { inProcessCommands } from '../in-process.ts'
 
 t.test('bytes and CPU time are formatted as in Mesos', t => {
   const texts = [0, 1023, 1024, 1_048_575, 67_108_864].map(bytesText)
@@ -21,7 +21,7 @@ t.test('bytes and CPU time are formatted as in Mesos', t => {
 })
 
 t.test('task output is printed as one JSON object per line', async t => {
-  const { run } = commandsHere(t)
+  const { run } = inProcessCommands(t)
   const out = await run({
     name: 'x',
     summary: '',

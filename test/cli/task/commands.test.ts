@@ -6,7 +6,7 @@ import { catCommand } from '../../../src/cli/task/files/cat.ts'
 import { inspectCommand } from '../../../src/cli/task/inspect.ts'
 import { killCommand } from '../../../src/cli/task/kill.ts'
 import { logsCommand } from '../../../src/cli/task/logs.ts'
-import { Refused, type Answers, answeringMaster } from '../answering-master.ts'
+import { ErrorResponse, type Responses, fakeMaster } from '../fake-master.ts'
 import { countedPauses, inTurn, jsonLines, printed, type Script, scripted } from '../scripted.ts'
 
 const listedTask = (state = 'TASK_RUNNING', more: object = {}) => ({
@@ -30,7 +30,7 @@ const scriptedMaster = (t: Test, script: Script = {}) =>
 
 t.test('kill and inspect address the task by its exact ids', async t => {
   const { told, script, asked, changes, address } = await scriptedMaster(t, {
-    'POST /kill': new Refused(202),
+    'POST /kill': new ErrorResponse(202),
   })
   await told(inspectCommand, 'web')
   t.strictSame(asked.filter(line => /\/(task|usage)\?/.test(line)).toSorted(), [
@@ -52,7 +52,7 @@ t.test('kill and inspect address the task by its exact ids', async t => {
     printed(jsonLines({ framework_id: 'F', task_id: 'web', state: 'TASK_KILLED', message })),
   )
   t.strictSame([changes(), pauses()], [['POST /kill framework=F&task=web'], [300]])
-  script['POST /kill'] = new Refused(500, 'broken')
+  script['POST /kill'] = new ErrorResponse(500, 'broken')
   script['GET /tasks'] = { tasks: [listedTask()] }
   t.strictSame(await told(killCommand, 'web'), {
     status: 1,
@@ -76,7 +76,7 @@ const task = (id: string, state = 'TASK_RUNNING', more: object = {}) => ({
 const answersWith = (
   tasks: readonly ReturnType<typeof task>[],
   files: Readonly<Record<string, string>> = {},
-): Answers => {
+): Responses => {
   const within = (path: string): string => path.replace(/^.*\/runs\/latest\/?/, '')
   return {
     '/tasks': (query: URLSearchParams) => ({
@@ -122,7 +122,7 @@ const FILES = {
 
 t.test('--framework selects among tasks with the same name', async t => {
   const tasks = [task('web'), task('web', 'TASK_RUNNING', { framework_id: 'F2' })]
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     ...answersWith(tasks, FILES),
     '/frameworks': { frameworks: ['F1', 'F2'].map(id => ({ id, name: `name-${id}` })) },
   })
@@ -134,7 +134,7 @@ t.test('--framework selects among tasks with the same name', async t => {
 t.test("logs --follow --exit_status returns the task's exit status", async t => {
   const statuses = [{ state: 'TASK_FAILED', message: 'Command exited with status 3' }]
   const ended = task('web', 'TASK_FAILED', { statuses })
-  const master = await answeringMaster(t, answersWith([ended], FILES))
+  const master = await fakeMaster(t, answersWith([ended], FILES))
   const follow = ['web', '--follow', '--only=stdout'] as const
   const how = /^mesos task logs: Task 'web' is TASK_FAILED: Command exited with status 3\n$/
   t.match(await master.outcome(logsCommand, ...follow), { status: 0, out: 'one\ntwo\n', err: how })
@@ -147,7 +147,7 @@ t.test('tasks are listed, and each kill is reported separately', async t => {
     task('web'),
     task('db', 'TASK_FAILED', { executor_id: 'ex', statuses: [{ state: 'TASK_FAILED' }] }),
   ])
-  const master = await answeringMaster(t, answers)
+  const master = await fakeMaster(t, answers)
   const head = 'ID   State         Framework ID  Executor ID\n'
   t.equal(await master.run(listCommand), `${head}web  TASK_RUNNING  F1            web\n`)
   t.match(await master.run(listCommand, '--all'), /^db +TASK_FAILED +F1 +ex$/m)
@@ -174,7 +174,7 @@ t.test('tasks are listed, and each kill is reported separately', async t => {
 
 t.test('inspect includes usage, or the reason why it is unknown', async t => {
   const answers = answersWith([task('web'), task('old', 'TASK_FINISHED')])
-  const master = await answeringMaster(t, answers)
+  const master = await fakeMaster(t, answers)
   const inspect = async (id: string) => JSON.parse(String(await master.run(inspectCommand, id)))
   t.strictSame(await inspect('web'), task('web'), 'an old master knows no more')
   answers['/task'] = { task: {}, command: { value: 'x' } }

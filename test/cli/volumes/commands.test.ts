@@ -9,7 +9,7 @@ import { backupCommand } from '../../../src/cli/volumes/backup.ts'
 import { destroyCommand } from '../../../src/cli/volumes/destroy.ts'
 import { listCommand } from '../../../src/cli/volumes/list.ts'
 import { restoreCommand } from '../../../src/cli/volumes/restore.ts'
-import { Refused } from '../answering-master.ts'
+import { ErrorResponse } from '../fake-master.ts'
 import { inTurn, printed, scripted } from '../scripted.ts'
 
 const held = (volume: string, more: object = {}) => ({
@@ -167,7 +167,7 @@ t.test('restore creates, fills and only then attaches', async t => {
   t.match(changes(), ['"size":1024', fill, '{"name":"/new/data","replica":2}'])
   await restore('plain')
   t.same(changes(), ['POST /volumes/restore?id=plain&role=r archive'])
-  script['POST /volumes/restore'] = new Refused(400, 'truncated')
+  script['POST /volumes/restore'] = new ErrorResponse(400, 'truncated')
   t.match(await restore('data'), /truncated/)
   t.match(changes(), ['POST /v2/volumes', fill, 'DELETE /v2/volumes/n'])
 })

@@ -11,7 +11,7 @@ import { type App, readApps } from '../../../src/discovery/haproxy/apps.ts'
 import { proxyText } from '../../../src/discovery/haproxy/config.ts'
 import { Trials } from '../../../src/discovery/haproxy/trials.ts'
 import { listen } from '../../agent/web-servers.ts'
-import { withoutPauses } from '../../cli/here.ts'
+import { withoutPauses } from '../../cli/in-process.ts'
 
 const ALL = { groups: ['*'], certificates: [] }
 const WRONG = { labels: { HAPROXY_0_BALANCE: 'leastcon' } }

@@ -10,8 +10,8 @@ import { findCommand } from '../../../../src/cli/task/files/find.ts'
 import { lsCommand, listing } from '../../../../src/cli/task/files/ls.ts'
 import { tailCommand } from '../../../../src/cli/task/files/tail.ts'
 import { logsCommand } from '../../../../src/cli/task/logs.ts'
-import { answeringMaster, type Answers } from '../../answering-master.ts'
-import { withoutPauses, replace } from '../../here.ts'
+import { fakeMaster, type Responses } from '../../fake-master.ts'
+import { withoutPauses, replace } from '../../in-process.ts'
 import { jsonLines, printed, type Script, scripted } from '../../scripted.ts'
 
 t.test('ls names an agent that is slow to respond', async t => {
@@ -26,7 +26,7 @@ t.test('ls names an agent that is slow to respond', async t => {
   }
   // The command loses patience at once, as its pauses are left out.
   const files = () => setTimeout(100, [])
-  const master = await answeringMaster(t, { '/tasks': { tasks: [task] }, '/files/browse': files })
+  const master = await fakeMaster(t, { '/tasks': { tasks: [task] }, '/files/browse': files })
   withoutPauses(t)
   t.strictSame(await master.outcome(lsCommand, 'web'), {
     status: 0,
@@ -158,7 +158,7 @@ const task = (id: string, state = 'TASK_RUNNING', more: object = {}) => ({
 const answersWith = (
   tasks: readonly ReturnType<typeof task>[],
   files: Readonly<Record<string, string>> = {},
-): Answers => {
+): Responses => {
   const within = (path: string): string => path.replace(/^.*\/runs\/latest\/?/, '')
   return {
     '/tasks': (query: URLSearchParams) => ({
@@ -203,7 +203,7 @@ const FILES = {
 }
 
 t.test('sandbox files are listed, found and printed', async t => {
-  const master = await answeringMaster(t, answersWith([task('web')], FILES))
+  const master = await fakeMaster(t, answersWith([task('web')], FILES))
   const names = async (...argv: string[]) =>
     String(await master.run(lsCommand, 'web', ...argv))
       .split('\n')
@@ -252,7 +252,7 @@ t.test('find stops at the maximum depth in a directory cycle', async t => {
       gid: 'ann',
     },
   ]
-  const master = await answeringMaster(t, answers)
+  const master = await fakeMaster(t, answers)
   t.match(await master.outcome(findCommand, 'web'), {
     status: 0,
     out: /^loop\nloop\/loop\n/,
@@ -261,7 +261,7 @@ t.test('find stops at the maximum depth in a directory cycle', async t => {
 })
 
 t.test('a missing file and a staging task are reported', async t => {
-  const master = await answeringMaster(t, answersWith([task('new', 'TASK_STAGING'), task('old')]))
+  const master = await fakeMaster(t, answersWith([task('new', 'TASK_STAGING'), task('old')]))
   await t.rejects(master.run(catCommand, 'new'), { message: "Task 'new' has not started yet." })
   await t.rejects(master.run(catCommand, 'old'), { message: /no file 'stdout' in the sandbox/ })
 })

@@ -7,8 +7,8 @@ import { encodeRecord } from '../../../../src/base/record-io.ts'
 import { AgentCalls, ContainerInput } from '../../../../src/cli/task/session/agent-calls.ts'
 import { passInput } from '../../../../src/cli/task/session/stdio.ts'
 import { listen, serve } from '../../../agent/web-servers.ts'
-import { replace, standardInput } from '../../here.ts'
-import { heldPauses, until } from '../../running.ts'
+import { replace, standardInput } from '../../in-process.ts'
+import { heldPauses, until } from '../../daemons.ts'
 import { failureOf } from '../../scripted.ts'
 
 t.test(

@@ -2,7 +2,7 @@
 
 import t, { type Test } from 'tap'
 import { runningTask } from '../../../../src/cli/task/session/find-task.ts'
-import { answeringMaster } from '../../answering-master.ts'
+import { fakeMaster } from '../../fake-master.ts'
 import { failureOf, type Script, scripted } from '../../scripted.ts'
 
 const listedTask = (state = 'TASK_RUNNING', more: object = {}) => ({
@@ -54,7 +54,7 @@ async function masterWith(t: Test, tasks: readonly (readonly [string, string, st
     statuses: [{ state, container_status: { container_id: { value: `C${i + 1}` } } }],
   }))
   const slaves = [{ id: 'S1', hostname: 'host', pid: 'slave(1)@127.0.0.1:1', active: true }]
-  const { address } = await answeringMaster(t, {
+  const { address } = await fakeMaster(t, {
     '/slaves': { slaves },
     '/tasks': (query: URLSearchParams) => ({
       tasks: shown.filter(

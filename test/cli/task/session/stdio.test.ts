@@ -8,8 +8,8 @@ import { attachCommand, execCommand } from '../../../../src/cli/task/commands.ts
 import { Detach } from '../../../../src/cli/task/session/detach.ts'
 import { requireTerminal, windowSize } from '../../../../src/cli/task/session/stdio.ts'
 import { listen } from '../../../agent/web-servers.ts'
-import { answeringMaster } from '../../answering-master.ts'
-import { replace, standardInput, terminal } from '../../here.ts'
+import { fakeMaster } from '../../fake-master.ts'
+import { replace, standardInput, terminal } from '../../in-process.ts'
 
 const io = (type: string, text: string) => ({
   type: 'DATA',
@@ -77,7 +77,7 @@ async function cluster(t: Test, { output = [], exitStatus, input, isEndless }: S
     statuses: [{ state: 'TASK_RUNNING', container_status }],
   }
   const slave = { id: 'S1', hostname: 'host', pid: `slave(1)@127.0.0.1:${port}`, active: true }
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     '/tasks': { tasks: [task] },
     '/slaves': { slaves: [slave] },
   })

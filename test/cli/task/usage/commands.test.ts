@@ -5,9 +5,9 @@ import { stateCommand } from '../../../../src/cli/operator/state.ts'
 import { psCommand } from '../../../../src/cli/task/usage/ps.ts'
 import { runningTasks, missingUsageText } from '../../../../src/cli/task/usage/running-tasks.ts'
 import { topCommand } from '../../../../src/cli/task/usage/top.ts'
-import { answeringMaster, Refused } from '../../answering-master.ts'
-import { forgetSignals, replace, terminal, withoutPauses } from '../../here.ts'
-import { ownProcess, signals } from '../../running.ts'
+import { fakeMaster, ErrorResponse } from '../../fake-master.ts'
+import { restoreSignalListeners, replace, terminal, withoutPauses } from '../../in-process.ts'
+import { ownProcess, signals } from '../../daemons.ts'
 import { countedPauses, jsonLines, printed, type Script, scripted } from '../../scripted.ts'
 
 t.test('top keeps refreshing in a terminal while the master is unavailable', async t => {
@@ -25,14 +25,14 @@ t.test('top keeps refreshing in a terminal while the master is unavailable', asy
     message: '',
     resources,
   }
-  const looks = [{ total: 1, rows: [row] }, new Refused(503, 'soon'), { total: 0, rows: [] }]
-  const master = await answeringMaster(t, {
+  const looks = [{ total: 1, rows: [row] }, new ErrorResponse(503, 'soon'), { total: 0, rows: [] }]
+  const master = await fakeMaster(t, {
     '/master/health': 'ok',
     '/list/tasks': () => looks.shift(),
     '/usage': { tasks: [], silent: [] },
   })
   terminal(t)
-  forgetSignals(t)
+  restoreSignalListeners(t)
   replace(t, process, 'env', { TERM: 'xterm' })
   withoutPauses(t)
   const out = String(await master.run(topCommand, '--rounds=3'))
@@ -45,7 +45,7 @@ t.test('top keeps refreshing in a terminal while the master is unavailable', asy
   )
   t.equal(screens[2], `${master.address} returned HTTP 503: soon Retrying.`.slice(0, 71))
   t.match(screens[3], /0 tasks use 0\.0 CPUs[^]*\u001B\[\?25h\u001B\[\?1049l$/)
-  const first = await answeringMaster(t, { '/list/tasks': new Refused(503, 'soon') })
+  const first = await fakeMaster(t, { '/list/tasks': new ErrorResponse(503, 'soon') })
   await t.rejects(first.run(topCommand, '--rounds=1'), { message: /returned HTTP 503/ })
 })
 
@@ -121,7 +121,7 @@ t.test('top fits the terminal, and restores the screen on a signal', async t => 
     killed().map(({ args }) => args),
     [[process.pid, 'SIGHUP']],
   )
-  script['GET /list/tasks'] = new Refused(503)
+  script['GET /list/tasks'] = new ErrorResponse(503)
   t.match(
     await told(topCommand),
     /^unavailable: /,
@@ -139,7 +139,7 @@ t.test('running tasks are joined with their usage, also on old masters', async t
   ]
   const silent = [{ slave_id: 'S3', hostname: 'three', why: 'not connected' }]
   const used = { framework_id: 'F', id: 'a', mem_used: 5 }
-  const today = await answeringMaster(t, {
+  const today = await fakeMaster(t, {
     '/list/tasks': { total: 2, offset: 0, rows },
     '/usage': { tasks: [used], silent },
   })
@@ -150,7 +150,7 @@ t.test('running tasks are joined with their usage, also on old masters', async t
   ])
   t.strictSame(found.silent, [...silent, { slave_id: 'S2', hostname: 'two', why: 'out of reach' }])
   const tasks = [{ ...common, id: 'a', state: 'TASK_RUNNING' }]
-  const old = await answeringMaster(t, {
+  const old = await fakeMaster(t, {
     '/state': {
       slaves: [{ id: 'S1', hostname: 'one' }],
       frameworks: [{ name: 'f', user: 'u', tasks }],
@@ -179,7 +179,7 @@ t.test("ps, top and state print the master's data as text and JSON", async t => 
   const used = { framework_id: 'F1', id: 'web', mem_used: 2 ** 20, cpu_seconds: 61 }
   const slave = { id: 'S1', hostname: 'host', pid: 'slave(1)@1.2.3.4:5', active: true }
   const silent = [{ slave_id: 'S2', hostname: 'far', why: 'away' }]
-  const master = await answeringMaster(t, {
+  const master = await fakeMaster(t, {
     '/list/tasks': { total: 2, rows: [row, { ...row, id: 'x' }] },
     '/usage': { tasks: [used], silent },
     '/master/state': { a: 1 },

@@ -7,7 +7,7 @@ import { parseFlags } from '../../src/base/flags.ts'
 import { httpRequest, parseJson } from '../../src/cli/client/http.ts'
 import type { AnyCommand } from '../../src/cli/shell/main.ts'
 import { Log } from '../../src/log/log.ts'
-import { forgetSignals, replace } from './here.ts'
+import { restoreSignalListeners, replace } from './in-process.ts'
 
 const wait = globalThis.setTimeout
 
@@ -33,7 +33,7 @@ export function begin({ flags, run }: AnyCommand, ...argv: string[]): Promise<nu
 
 /** Returns what sends a signal to the commands that are started from now on, and to nobody else. */
 export function signals(t: Test, signal: 'SIGTERM' | 'SIGINT' | 'SIGHUP' = 'SIGTERM'): () => void {
-  forgetSignals(t)
+  restoreSignalListeners(t)
   const before = process.listeners(signal)
   return () => {
     const added = process.listeners(signal).filter(each => !before.includes(each))

@@ -4,10 +4,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Test } from 'tap'
-import { Actor } from '../../src/actors/actor.ts'
-import type { Pid } from '../../src/actors/pid.ts'
-import { systemRuntime } from '../../src/actors/system-runtime.ts'
-import { silentLogger } from '../../src/base/log.ts'
+import { Actor } from '../../../src/actors/actor.ts'
+import type { Pid } from '../../../src/actors/pid.ts'
+import { systemRuntime } from '../../../src/actors/system-runtime.ts'
+import { silentLogger } from '../../../src/base/log.ts'
 import {
   FileStorage,
   type FileStorageOptions,
@@ -15,12 +15,12 @@ import {
   type LogEntry,
   LogService,
   Writer,
-} from '../../src/log/log.ts'
-import type { ReplicaRecord } from '../../src/log/disk/storage.ts'
-import { replay, type Step } from '../../src/cli/log/registry/steps.ts'
-import { encodeEntry } from '../../src/master/registry/entry.ts'
-import type { Entry, Operation } from '../../src/master/registry/operations.ts'
-import type { AgentInfo } from '../../src/messages/agent.ts'
+} from '../../../src/log/log.ts'
+import type { ReplicaRecord } from '../../../src/log/disk/storage.ts'
+import { replay, type Step } from '../../../src/cli/log/registry/steps.ts'
+import { encodeEntry } from '../../../src/master/registry/entry.ts'
+import type { Entry, Operation } from '../../../src/master/registry/operations.ts'
+import type { AgentInfo } from '../../../src/messages/agent.ts'
 
 export const TIME_MS = Date.UTC(2026, 0, 31, 13, 45, 0, 123)
 

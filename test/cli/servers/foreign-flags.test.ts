@@ -1,9 +1,9 @@
 // Start scripts of Mesos: each of its flags works here, or is taken with a warning, or refused with the reason.
 
 import t from 'tap'
-import { agentFlags } from '../../src/agent/flags.ts'
-import { foreignToAgent, foreignToMaster } from '../../src/cli/servers/foreign-flags.ts'
-import { masterFlags } from '../../src/master/flags.ts'
+import { agentFlags } from '../../../src/agent/flags.ts'
+import { foreignToAgent, foreignToMaster } from '../../../src/cli/servers/foreign-flags.ts'
+import { masterFlags } from '../../../src/master/flags.ts'
 import { MESOS_FLAGS } from './mesos-flags.ts'
 
 for (const [server, flags, foreign] of [

@@ -1,11 +1,11 @@
 import t from 'tap'
-import { figures } from '../../src/cli/log/benchmark/figures.ts'
-import { changesBetween, changeText } from '../../src/cli/log/registry/changes.ts'
-import { stepText } from '../../src/cli/log/registry/steps.ts'
-import { READ_HEADER, readJson, readLine } from '../../src/cli/log/registry/text.ts'
-import type { LogEntry } from '../../src/log/log.ts'
-import type { Operation } from '../../src/master/registry/operations.ts'
-import { Registry } from '../../src/master/registry/registry.ts'
+import { figures } from '../../../src/cli/log/benchmark/figures.ts'
+import { changesBetween, changeText } from '../../../src/cli/log/registry/changes.ts'
+import { stepText } from '../../../src/cli/log/registry/steps.ts'
+import { READ_HEADER, readJson, readLine } from '../../../src/cli/log/registry/text.ts'
+import type { LogEntry } from '../../../src/log/log.ts'
+import type { Operation } from '../../../src/master/registry/operations.ts'
+import { Registry } from '../../../src/master/registry/registry.ts'
 import { admit, agent, appended, recover, stepsIn, TIME_MS, unreachable } from './logs.ts'
 
 t.test('every operation is a step: who, why, what it changed, how much there is then', async t => {

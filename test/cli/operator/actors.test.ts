@@ -1,5 +1,5 @@
 import t from 'tap'
-import { actorsTable, actorText, type ActorView } from '../../src/cli/operator/actors-text.ts'
+import { actorsTable, actorText, type ActorView } from '../../../src/cli/operator/actors-text.ts'
 
 const at = (seconds: number): string => new Date(Date.UTC(2026, 0, 1, 12, 0, seconds)).toISOString()
 

@@ -1,24 +1,24 @@
 // The members of a log: the flags that name them, and the command that changes them in a running cluster.
 
 import t from 'tap'
-import { Actor } from '../../src/actors/actor.ts'
-import { json } from '../../src/actors/http.ts'
-import { serve } from '../../src/actors/protocol.ts'
-import { systemRuntime } from '../../src/actors/system-runtime.ts'
-import { silentLogger } from '../../src/base/log.ts'
-import { benchmarkCommand } from '../../src/cli/log/benchmark/benchmark.ts'
-import { membersCommand } from '../../src/cli/log/replica/members.ts'
-import { relocateCommand } from '../../src/cli/log/replica/relocate.ts'
-import { replicaCommand } from '../../src/cli/log/replica/replica.ts'
-import { withinTime } from '../../src/cli/log/time-limit.ts'
-import type { AnyCommand } from '../../src/cli/shell/main.ts'
+import { Actor } from '../../../src/actors/actor.ts'
+import { json } from '../../../src/actors/http.ts'
+import { serve } from '../../../src/actors/protocol.ts'
+import { systemRuntime } from '../../../src/actors/system-runtime.ts'
+import { silentLogger } from '../../../src/base/log.ts'
+import { benchmarkCommand } from '../../../src/cli/log/benchmark/benchmark.ts'
+import { membersCommand } from '../../../src/cli/log/replica/members.ts'
+import { relocateCommand } from '../../../src/cli/log/replica/relocate.ts'
+import { replicaCommand } from '../../../src/cli/log/replica/replica.ts'
+import { withinTime } from '../../../src/cli/log/time-limit.ts'
+import type { AnyCommand } from '../../../src/cli/shell/main.ts'
 import {
   type ChangeResult,
   LOG_MEMBERSHIP_ID,
   LogMembershipService,
-} from '../../src/messages/log-membership.ts'
-import { commandsHere, withoutPauses } from './here.ts'
-import { errorsOf } from './running.ts'
+} from '../../../src/messages/log-membership.ts'
+import { inProcessCommands, withoutPauses } from '../in-process.ts'
+import { errorsOf } from '../daemons.ts'
 
 t.test('which flags of a replica go together', async t => {
   const errorsAt = (command: AnyCommand, ...argv: string[]) =>
@@ -85,7 +85,7 @@ t.test('members are listed, added and removed one at a time', async t => {
   t.teardown(() => runtime.shutdown())
   runtime.spawn(new Membership(), LOG_MEMBERSHIP_ID)
   runtime.provide('/leader', json({ leading: true }))
-  const { outcome } = commandsHere(t, `--master=${runtime.address}`)
+  const { outcome } = inProcessCommands(t, `--master=${runtime.address}`)
   withoutPauses(t, 500)
   t.strictSame(
     await outcome(membersCommand),

@@ -1,11 +1,11 @@
 // Faults in the entries of a log, and differences between two replicas of it.
 
 import t from 'tap'
-import { compareReplicas } from '../../src/cli/log/look/replicas.ts'
-import { segmentLine, segmentsJson } from '../../src/cli/log/look/segments-text.ts'
-import { checkEntries } from '../../src/cli/log/registry/checks.ts'
-import { registryAt } from '../../src/cli/log/registry/registry-at.ts'
-import type { LogEntry, LogView, SegmentSurvey } from '../../src/log/log.ts'
+import { compareReplicas } from '../../../src/cli/log/look/replicas.ts'
+import { segmentLine, segmentsJson } from '../../../src/cli/log/look/segments-text.ts'
+import { checkEntries } from '../../../src/cli/log/registry/checks.ts'
+import { registryAt } from '../../../src/cli/log/registry/registry-at.ts'
+import type { LogEntry, LogView, SegmentSurvey } from '../../../src/log/log.ts'
 import { admit, agent, appended, asyncOf, recover, TIME_MS, unreachable } from './logs.ts'
 
 const base = { promised: 1, performed: 1, learned: true, truncated: false }

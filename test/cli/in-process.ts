@@ -12,7 +12,7 @@ interface Outcome {
 }
 
 /** Runs commands in the test's own process. `always`: arguments that each of them gets. */
-export function commandsHere(t: Test, ...always: readonly string[]) {
+export function inProcessCommands(t: Test, ...always: readonly string[]) {
   // Standard output is written all the same, because it has the test's results, too.
   const out = t.capture(process.stdout, 'write', process.stdout.write.bind(process.stdout))
   const err = t.capture(process.stderr, 'write', () => true)
@@ -81,7 +81,7 @@ export function withoutPauses(t: Test, longestMs = Number.POSITIVE_INFINITY): vo
 }
 
 /** Removes, when the test ends, the listeners for signals that commands in it have added: in a process of their own they need not. */
-export function forgetSignals(t: Test): void {
+export function restoreSignalListeners(t: Test): void {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     const before = process.listeners(signal)
     t.teardown(() => {

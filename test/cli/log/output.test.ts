@@ -3,15 +3,15 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { diffCommand } from '../../src/cli/log/look/diff.ts'
-import { dumpStateCommand } from '../../src/cli/log/look/dump-state.ts'
-import { exportCommand } from '../../src/cli/log/look/export.ts'
-import { readCommand } from '../../src/cli/log/look/read.ts'
-import { replayCommand } from '../../src/cli/log/look/replay.ts'
-import { statCommand } from '../../src/cli/log/look/stat.ts'
-import { verifyCommand } from '../../src/cli/log/look/verify.ts'
-import { encodeEntry } from '../../src/master/registry/entry.ts'
-import { commandsHere } from './here.ts'
+import { diffCommand } from '../../../src/cli/log/look/diff.ts'
+import { dumpStateCommand } from '../../../src/cli/log/look/dump-state.ts'
+import { exportCommand } from '../../../src/cli/log/look/export.ts'
+import { readCommand } from '../../../src/cli/log/look/read.ts'
+import { replayCommand } from '../../../src/cli/log/look/replay.ts'
+import { statCommand } from '../../../src/cli/log/look/stat.ts'
+import { verifyCommand } from '../../../src/cli/log/look/verify.ts'
+import { encodeEntry } from '../../../src/master/registry/entry.ts'
+import { inProcessCommands } from '../in-process.ts'
 import {
   admit,
   agent,
@@ -40,7 +40,7 @@ async function logHere(t: Test) {
     [written(1, first), written(2, second)],
     [{ ...NOP, position: 3, learned: false }],
   ])
-  const { outcome } = commandsHere(t)
+  const { outcome } = inProcessCommands(t)
   /** Output without this log's directory, and its replica's name. */
   const said = async (...[command, ...argv]: Parameters<typeof outcome>) => {
     const ended = await outcome(command, ...argv)

@@ -3,13 +3,13 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { Test } from 'tap'
 import { listen } from '../agent/web-servers.ts'
-import { commandsHere } from './here.ts'
+import { inProcessCommands } from './in-process.ts'
 
 /** JSON by path, with or without its query; a function is given the query, and may take its time. All other paths are unknown. */
-export type Answers = Record<string, unknown>
+export type Responses = Record<string, unknown>
 
 /** An answer of another status than 200. */
-export class Refused {
+export class ErrorResponse {
   readonly status: number
   readonly text: string
 
@@ -20,7 +20,7 @@ export class Refused {
 }
 
 /** `refusal`: the status and text of the answer to each call from now on. */
-export async function answeringMaster(t: Test, answers: Answers) {
+export async function fakeMaster(t: Test, answers: Responses) {
   const calls: unknown[] = []
   const made = { refusal: undefined as readonly [number, string] | undefined }
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<unknown> => {
@@ -35,13 +35,13 @@ export async function answeringMaster(t: Test, answers: Answers) {
     let known = answers[request.url!] ?? answers[pathname]
     if (typeof known === 'function') known = await known(searchParams)
     if (known === undefined) return response.writeHead(request.method === 'POST' ? 200 : 404).end()
-    if (known instanceof Refused) return response.writeHead(known.status).end(known.text)
+    if (known instanceof ErrorResponse) return response.writeHead(known.status).end(known.text)
     return response.end(typeof known === 'string' ? known : JSON.stringify(known))
   }
   const server = createServer((request, response) => void answer(request, response))
   const address = `127.0.0.1:${await listen(t, server)}`
   answers['/leader'] ??= { leading: true }
 
-  const { outcome, run } = commandsHere(t, `--master=${address}`)
+  const { outcome, run } = inProcessCommands(t, `--master=${address}`)
   return Object.assign(made, { address, calls, outcome, run })
 }

@@ -11,10 +11,10 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { systemRuntime } from '../../src/actors/system-runtime.ts'
-import { silentLogger } from '../../src/base/log.ts'
-import { copyLog, FileStorage, Log, Members, viewLog } from '../../src/log/log.ts'
-import { OneProcess } from './one-process.ts'
+import { systemRuntime } from '../../../src/actors/system-runtime.ts'
+import { silentLogger } from '../../../src/base/log.ts'
+import { copyLog, FileStorage, Log, Members, viewLog } from '../../../src/log/log.ts'
+import { OneProcess } from '../one-process.ts'
 import {
   admit,
   directory,

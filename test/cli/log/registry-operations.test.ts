@@ -1,9 +1,9 @@
 // The operations on the registry, and the changes that they made, in the words of mesos-log.
 
 import t from 'tap'
-import { changeText } from '../../src/cli/log/registry/changes.ts'
-import { stepText, whatText } from '../../src/cli/log/registry/steps.ts'
-import type { Operation } from '../../src/master/registry/operations.ts'
+import { changeText } from '../../../src/cli/log/registry/changes.ts'
+import { stepText, whatText } from '../../../src/cli/log/registry/steps.ts'
+import type { Operation } from '../../../src/master/registry/operations.ts'
 import { admit, agent, appended, recover, stepsIn, TIME_MS, unreachable } from './logs.ts'
 
 const of = (value: string) => ({ agent_id: { value } })

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { displacedFrom } from '../../../src/cli/operator/displaced.ts'
-import { scheduler } from './scheduler.ts'
+import { scheduler } from '../services/scheduler.ts'
 
 for (const [name, agents, isBroken, during, after] of [
   ['has no room', 1, false, /^\/web: waiting: .*to be placed/, /^\/web is down \(0 of 1 /],

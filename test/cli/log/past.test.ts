@@ -1,15 +1,15 @@
 // The past of a cluster as the dashboard gets it from mesos-log replay --serve.
 
 import t, { type Test } from 'tap'
-import { bodyText } from '../../src/actors/http.ts'
-import { VERSION } from '../../src/base/version.ts'
-import { commandsHere, forgetSignals } from './here.ts'
-import { History } from '../../src/cli/log/past/history.ts'
-import { listenProblem, parseListen } from '../../src/cli/log/past/listen.ts'
-import { pastHandler } from '../../src/cli/log/past/serve.ts'
-import { replayCommand } from '../../src/cli/log/look/replay.ts'
-import type { Operation } from '../../src/master/registry/operations.ts'
-import { httpRequest } from '../../src/cli/client/http.ts'
+import { bodyText } from '../../../src/actors/http.ts'
+import { VERSION } from '../../../src/base/version.ts'
+import { inProcessCommands, restoreSignalListeners } from '../in-process.ts'
+import { History } from '../../../src/cli/log/past/history.ts'
+import { listenProblem, parseListen } from '../../../src/cli/log/past/listen.ts'
+import { pastHandler } from '../../../src/cli/log/past/serve.ts'
+import { replayCommand } from '../../../src/cli/log/look/replay.ts'
+import type { Operation } from '../../../src/master/registry/operations.ts'
+import { httpRequest } from '../../../src/cli/client/http.ts'
 import {
   admit,
   appended,
@@ -209,8 +209,8 @@ t.test('it is served until somebody ends it', async t => {
   const dir = directory(t)
   const entries = entriesOf([recover('M'), admit('S0'), admit('S1')])
   await writeRecords(dir, [[VOTING, ...entries.map((bytes, i) => written(i, bytes))]])
-  forgetSignals(t)
-  const { outcome } = commandsHere(t, `--path=${dir}`)
+  restoreSignalListeners(t)
+  const { outcome } = inProcessCommands(t, `--path=${dir}`)
   const write = process.stdout.write.bind(process.stdout)
   const address = new Promise<string>(resolve => {
     t.capture(process.stdout, 'write', (text: string) => {

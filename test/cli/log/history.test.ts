@@ -1,12 +1,12 @@
 // The registry of the past at any position is the one that replaying from the beginning gives.
 
 import t from 'tap'
-import { History } from '../../src/cli/log/past/history.ts'
-import type { LogEntry } from '../../src/log/log.ts'
-import { encodeEntry, Replay } from '../../src/master/registry/entry.ts'
-import type { Entry, Operation } from '../../src/master/registry/operations.ts'
-import { RegistryError } from '../../src/master/registry/registry.ts'
-import fc from '../properties.ts'
+import { History } from '../../../src/cli/log/past/history.ts'
+import type { LogEntry } from '../../../src/log/log.ts'
+import { encodeEntry, Replay } from '../../../src/master/registry/entry.ts'
+import type { Entry, Operation } from '../../../src/master/registry/operations.ts'
+import { RegistryError } from '../../../src/master/registry/registry.ts'
+import fc from '../../properties.ts'
 import { admit, entry, unreachable } from './logs.ts'
 
 async function* logOf(
