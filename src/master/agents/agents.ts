@@ -353,8 +353,8 @@ export async function replaceAgent(
   agent: AgentRecord,
   by: Pick<RegisterAgent, 'machine'>,
 ): Promise<void> {
-  const { machineFingerprint: mark } = agent
-  if (mark === undefined || by.machine === undefined || mark === by.machine) {
+  const { machineFingerprint: fingerprint } = agent
+  if (fingerprint === undefined || by.machine === undefined || fingerprint === by.machine) {
     return dropAgent(m, agent, REPLACED)
   }
   disconnectAgent(m, agent)

@@ -36,7 +36,7 @@ const STEP_MS = 100
 /** By how much, as a fraction, a fair share may differ from the one for which the order was made. */
 const TOLERANCE = 0.05
 
-/** If more than this fraction of the clients has changed, all are sorted anew. */
+/** If more than this fraction of the clients has changed, all are sorted again. */
 const RESORT_FRACTION = 1 / 8
 
 /**

@@ -7,7 +7,7 @@ import { covers, type Quantities, subtractQuantities } from '../../resources/qua
 import type { AgentSlot } from './agent-slot.ts'
 import { addTo, minAmounts, NO_QUANTITIES, relativeSize } from './amounts.ts'
 
-/** How many agents `#attract` searches for smaller pieces of headroom to merge. */
+/** How many agents `#consolidate` searches for smaller pieces of headroom to merge. */
 const MAX_MERGE_CANDIDATES = 32
 
 export class Headroom {
@@ -16,7 +16,7 @@ export class Headroom {
   /** Names of resources of which every free amount is kept as headroom already. Only agents that change can have more of them. */
   readonly #exhausted = new Set<string>()
 
-  /** Free resources of an agent that are kept for guarantees. */
+  /** Free resources of an agent that are held back for guarantees. */
   of(agent: AgentSlot): Quantities {
     return this.#byAgent.get(agent) ?? NO_QUANTITIES
   }

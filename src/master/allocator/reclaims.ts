@@ -97,7 +97,7 @@ interface UsableAgents {
   readonly headroom: Quantities
 }
 
-/** Roles whose frameworks can use the same agents share one `Reach`, since there may be thousands of roles and of agents. */
+/** Roles whose frameworks can use the same agents share one `UsableAgents`, since there may be thousands of roles and of agents. */
 function usableAgentsByRole(state: AllocatorState): (top: string) => UsableAgents {
   const cached = new Map<string, UsableAgents>()
   return top => {

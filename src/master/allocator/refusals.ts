@@ -22,14 +22,14 @@ const DEFAULT_REFUSE_SECONDS = 5
 const MAX_REFUSE_SECONDS = 31_536_000
 const NONE: readonly Refusal[] = []
 
-/** Until when returned resources are not offered to the framework again; undefined if they may be offered at once. */
+/** Until when returned resources are not offered to the framework again; undefined if they may be offered immediately. */
 export function refusedUntilMs(
   { refuseSeconds, used }: Decline,
   nowMs: number,
   shortestMs: number,
 ): number | undefined {
   const given = refuseSeconds ?? DEFAULT_REFUSE_SECONDS
-  // Only a framework that used a part of the offer may get the rest at once. A framework that declines everything would get endless offers.
+  // Only a framework that used a part of the offer may get the rest immediately. A framework that declines everything would get endless offers.
   if (given === 0 && used) return undefined
   const seconds = given >= 0 ? Math.min(given, MAX_REFUSE_SECONDS) : DEFAULT_REFUSE_SECONDS
   const ms = Math.max(seconds * 1000, shortestMs)

@@ -75,12 +75,12 @@ export class RoleShares {
     )
   }
 
-  /** As `lacks`, ignoring offers too small for any task: a role that holds only such offers still needs its part. */
+  /** As `deficit`, ignoring offers too small for any task: a role that holds only such offers still needs its part. */
   effectiveDeficit(role: string): Map<string, number> {
     return this.#deficit(this.part(role), this.#nodes.get(role)?.children, OWN, NO_QUANTITIES)
   }
 
-  /** As `needs`, for a role and all roles below it. `guarantees` count instead of the role's part where they are larger. */
+  /** As `effectiveDeficit`, for a role and all roles below it. `guarantees` count instead of the role's part where they are larger. */
   subtreeDeficit(role: string, guarantees: Quantities): Map<string, number> {
     const node = this.#nodes.get(role)
     const siblings = node && this.#siblings(node)

@@ -5,7 +5,7 @@ import type { Quantities } from '../../resources/quantities.ts'
 /** Amounts in a fixed order of names. The order of frameworks is computed so often that maps would be too slow. */
 export type Vector = readonly number[]
 
-/** Shares are computed anew for all clients when a total has changed by more than this fraction. */
+/** Shares are recomputed for all clients when a total has changed by more than this fraction. */
 const TOLERANCE = 0.01
 
 export class Totals {

@@ -64,7 +64,7 @@ export class HttpScheduler implements Scheduler {
   send(event: Event): void {
     if (!this.#body.isOpen) return
     this.#body.write(this.#encode(event))
-    // Nothing follows an error, so the client need not find out by itself that it has to subscribe anew.
+    // Nothing follows an error, so the client need not find out by itself that it has to resubscribe.
     if (event.type === 'ERROR') this.#body.end()
   }
 

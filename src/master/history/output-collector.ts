@@ -42,7 +42,7 @@ export class OutputCollector {
     this.#rateLimited = rateLimited(() => m.monotonicMs(), WARNING_INTERVAL_MS)
   }
 
-  /** Number of failed tasks whose output was not read, since too many failed at once. */
+  /** Number of failed tasks whose output was not read, since too many failed concurrently. */
   get missed(): number {
     return this.#missed
   }

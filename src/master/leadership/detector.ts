@@ -7,7 +7,7 @@ import { minutes } from '../../base/duration.ts'
 import type { MasterInfo } from '../../messages/agent.ts'
 import { type Detected, DETECT_LIMIT_MS, MasterDetector } from '../../messages/detector.ts'
 
-/** Maximum number of requests that wait for a change of the leader. Further ones are answered at once, and their senders ask again. */
+/** Maximum number of requests that wait for a change of the leader. Further ones are answered immediately, and their senders ask again. */
 const MAX_WAITING = 100_000
 const MAX_WAIT_MS = minutes(10)
 

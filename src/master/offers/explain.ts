@@ -1,5 +1,5 @@
 // Explains, for a framework, role, agent or task, what is offered and why the other resources are not. The allocator
-// knows the reasons on each agent; here equal reasons are merged, and get names, amounts and times that people understand.
+// knows the reasons on each agent; here equal reasons are merged, and get names, amounts and times that users understand.
 
 import type { Why, WhyOffered, WhyReason } from '../../messages/why.ts'
 import { fromMilli } from '../../resources/milli.ts'

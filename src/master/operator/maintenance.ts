@@ -99,7 +99,7 @@ export async function stopMaintenance(
   return change(m, { type: 'stop_maintenance', machine_ids: [...ids], cause })
 }
 
-/** Writes a change, then rescinds offers and inverse offers of changed machines, so that frameworks see the change at once. */
+/** Writes a change, then rescinds offers and inverse offers of changed machines, so that frameworks see the change immediately. */
 async function change(m: MasterContext, operation: Operation): Promise<OperatorResult> {
   const before = new Map(m.registryView.machines.byKey)
   if (!(await m.registry(operation))) return CONCURRENT_CHANGE

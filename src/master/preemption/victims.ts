@@ -15,7 +15,7 @@ export interface Borrower {
 }
 
 /**
- * The tasks with the smallest loss that together free `wanted`, or all that help if that is not enough. A small task is spared if a larger task must
+ * The tasks with the smallest loss that together free `required`, or all that help if that is not enough. A small task is spared if a larger task must
  * be killed anyway and frees enough.
  */
 export function chooseVictims<T extends Borrower>(

@@ -17,7 +17,7 @@ import { MachineID } from '../../messages/values.ts'
 const timeMs = v.number()
 
 /**
- * Origin and reason of a change. This is for people who read the log; no decision depends on it. `by`: the pid that asked
+ * Origin and reason of a change. This is for users who read the log; no decision depends on it. `by`: the pid that asked
  * for the change; absent if the master acted by itself. The log entry contains the time, and the master that wrote it.
  */
 export const Cause = message({ by: v.optional(v.string()), why: v.string() })

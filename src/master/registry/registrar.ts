@@ -69,7 +69,7 @@ interface Queued {
  * Operations that arrive during a write wait, and go into the next entry together: under load many operations cost one
  * write. If a write fails, its outcome is unknown, so the process ends, and the next leader reads the log again (Mesos'
  * registrar does the same). The process also ends if a read or write takes too long, because a master that cannot write
- * cannot lead. If the log's actor ends, the process ends at once, and not only when the next agent registers.
+ * cannot lead. If the log's actor ends, the process ends immediately, and not only when the next agent registers.
  *
  * Until its master is elected, the registrar reads what other masters write.
  */

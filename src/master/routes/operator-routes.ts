@@ -87,7 +87,7 @@ function kill(m: MasterContext, { body, principal }: HttpRequest): HttpResponse 
   if (!frameworkId || !taskId) {
     return text(400, "Expecting 'framework=' and 'task=' in the request body.\n")
   }
-  // The agent's timers overflow at 24 days: with more, SIGKILL would come at once.
+  // The agent's timers overflow at 24 days: with more, SIGKILL would come immediately.
   if (grace && !/^\d{1,6}(\.\d{1,9})?$/.test(grace)) {
     return text(
       400,

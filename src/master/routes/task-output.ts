@@ -45,7 +45,7 @@ export function taskOutputRoute(m: MasterContext, add: AddRoute, store: OutputSt
   )
 }
 
-/** Decodes the kept output. Skips a partial UTF-8 character at its start, where the output was cut. */
+/** Decodes the retained output. Skips a partial UTF-8 character at its start, where the output was cut. */
 function textOf({ data, total }: KeptEnd): string {
   const bytes = Buffer.from(data, 'base64')
   let from = 0

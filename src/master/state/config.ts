@@ -37,7 +37,7 @@ export interface MasterConfig {
   readonly maxCompletedFrameworks: number
   readonly maxCompletedTasksPerFramework: number
   readonly maxUnreachableTasksPerFramework: number
-  /** Space for the last output of failed tasks; 0: none is kept. */
+  /** Space for the last output of failed tasks; 0: none is retained. */
   readonly keptTailsBytes: number
   /** Maximum number of subscribers to events of the operator API. */
   readonly maxOperatorStreams: number

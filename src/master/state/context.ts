@@ -33,7 +33,7 @@ export interface MasterContext {
     take(nowMs: number): number
     waitMs(nowMs: number, before: number): number
   }
-  /** Wall-clock milliseconds since the epoch, for times that are shown to people or stored in the registry. */
+  /** Wall-clock milliseconds since the epoch, for times that are shown to users or stored in the registry. */
   now(): number
   /** Monotonic milliseconds for measuring durations, as `Clock.now`. */
   monotonicMs(): number

@@ -111,7 +111,7 @@ export function roleOf(task: Task): string {
 
 /**
  * Applies an update to a task's record. `state` becomes the latest state that the agent knows; `status_update_state` is the
- * state that the scheduler was told last (`told`). A terminal task never changes state again.
+ * state that the scheduler was told last (`wasForwarded`). A terminal task never changes state again.
  */
 export function applyUpdate(record: TaskRecord, update: StatusUpdate, wasForwarded: boolean): void {
   const { task, statuses } = record

@@ -79,9 +79,9 @@ function rememberUnreachable(m: MasterContext, framework: FrameworkRecord, task:
   removeUnreachable(m, framework, task.task_id.value)
   framework.unreachableTasks.set(task.task_id.value, task)
   m.state.changes.task(task, framework)
-  const { maxUnreachableTasksPerFramework: most } = m.config
+  const { maxUnreachableTasksPerFramework: max } = m.config
   for (const id of framework.unreachableTasks.keys()) {
-    if (framework.unreachableTasks.size <= most) break
+    if (framework.unreachableTasks.size <= max) break
     removeUnreachable(m, framework, id)
   }
 }
@@ -366,7 +366,7 @@ function reconcileTask(
     const agent = state.agents.get(on)
     if (agent && !agent.connected) {
       if (lost) reply('TASK_UNREACHABLE', 'Reconciliation: Task is unreachable')
-      // Otherwise the scheduler hears later: an update may wait for the agent to be back, or the agent becomes unreachable.
+      // Otherwise the scheduler gets an update later: an update may wait for the agent to be back, or the agent becomes unreachable.
       return
     }
     if (agent) {

@@ -58,7 +58,7 @@ export function agentView(
   return { agent, holders, deactivation: m.registryView.deactivated.get(agent.id) }
 }
 
-/** Appends all values that the encodings below depend on, so that `Kept` can detect changes. */
+/** Appends all values that the encodings below depend on, so that `EncodingCache` can detect changes. */
 export function addAgentSources(
   m: MasterContext,
   agent: AgentRecord,

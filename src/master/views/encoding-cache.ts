@@ -74,7 +74,7 @@ export class EncodingCache<T extends object> {
 }
 
 export interface CachedList<T> {
-  /** As `Kept.of`. */
+  /** As `EncodingCache.of`. */
   add(record: T, sources: readonly unknown[], encode: () => Piece): void
   end(): Runs
 }

@@ -22,7 +22,7 @@ export function frameworkView(framework: FrameworkRecord): FrameworkView {
   return { framework, holders }
 }
 
-/** All values that the encodings below depend on, so that `Kept` can detect changes. */
+/** All values that the encodings below depend on, so that `EncodingCache` can detect changes. */
 export function frameworkSources({ framework, holders }: FrameworkView): readonly unknown[] {
   const { info, scheduler, active, connected, recovered } = framework
   const { registeredAtMs, reregisteredAtMs, unregisteredAtMs, offerConstraints } = framework

@@ -5,11 +5,11 @@ import type { KillPolicy } from '../../messages/task.ts'
 import { durationMs } from '../../messages/values.ts'
 import type { FrameworkRecord, TaskRecord } from '../state/records.ts'
 
-/** How long the built-in executors wait after SIGTERM, unless the task or whoever kills it says otherwise. */
+/** How long the built-in executors wait after SIGTERM, unless the task or the kill request says otherwise. */
 const DEFAULT_GRACE_MS = 3_000
 
 export interface Kill {
-  /** The policy of whoever kills the task, which overrides the task's own. */
+  /** The policy of the kill request, which overrides the task's own. */
   readonly policy?: KillPolicy | undefined
   /** A drain's maximum grace period. It can shorten the task's grace period, but never extends it. */
   readonly maxGraceMs?: number | undefined
