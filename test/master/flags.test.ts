@@ -133,7 +133,7 @@ t.test('invalid values are rejected', async t => {
     ['--recovery_agent_removal_limit=101%', /'101%' is not a percentage/],
     ['--recovery_agent_removal_limit=x1%', /'x1%' is not a percentage/],
     ['--recovery_agent_removal_limit=-1%', /'-1%' is not a percentage/],
-    ['--masters=a:1,a:1', /expected addresses of masters, each once/],
+    ['--masters=a:1,a:1', /expected a comma-separated list of distinct master addresses/],
   ] as const) {
     t.match(errors(flag).join(' '), message, flag)
   }

@@ -83,7 +83,7 @@ t.test('a master that would remove too many agents exits instead', async t => {
   await c.world.advance(601_000)
   const [fatality] = c.world.fatalities
   t.match(fatality, { actor: 'master@10.0.0.1:5050' })
-  t.match(String(fatality?.error), /2 of 3 agents did not come back.* allows 55%/)
+  t.match(String(fatality?.error), /2 of 3 agents did not reregister.* allows 55%/)
 })
 
 t.test('the rate limiter spaces its permits', async t => {

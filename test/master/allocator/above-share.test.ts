@@ -561,7 +561,7 @@ t.test('an agent is explained while its loans are being reclaimed', async t => {
   t.match(world.allocator.why({ frameworkId: 'web' }), [
     {
       code: 'used',
-      text: /batch use it, some of which are being preempted because role 'web' is below/,
+      text: /tasks of framework batch, some of which are being preempted because role 'web' is below/,
     },
   ])
   world.end(world.tasks.find(task => task.isEnding))
@@ -573,7 +573,7 @@ t.test('an agent is explained while its loans are being reclaimed', async t => {
   world.answer()
   t.same(world.allocate(), [], 'what is too small for the owner is not lent again')
   t.match(world.allocator.why({ frameworkId: 'batch' }), [
-    { code: 'returning', text: /role 'web', which is below its share/ },
+    { code: 'returning', text: /role 'web', which is below its fair share/ },
   ])
   world.end(world.tasks.find(task => task.isEnding))
   world.allocate()

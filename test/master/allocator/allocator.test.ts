@@ -417,7 +417,7 @@ t.test(
     t.match(why('tiny'), [
       {
         code: 'small',
-        remedy: /lower the minimum offer size (--min_allocatable_resources) for role 'a'/,
+        remedy: /lower the minimum offer size .* for role 'a'/,
       },
     ])
     t.same(why('here'), [])

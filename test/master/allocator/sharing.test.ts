@@ -559,7 +559,7 @@ t.test('the leftover of an agent is explained by the holders of the missing reso
       role: 'x',
       agentId: 'a1',
       code: 'used',
-      text: 'tasks of framework f1 use it',
+      text: 'the resources are in use by tasks of framework f1',
       untilMs: undefined,
       amounts: parseQuantities('cpus:2'),
       remedy: undefined,

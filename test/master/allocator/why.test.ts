@@ -144,16 +144,16 @@ t.test(
     const offers = [
       'offered | the resources have been offered to this framework for 5 s | cpus:1 | framework f must accept or decline the offer',
       'offered | the resources have been offered to framework g for 3 s | cpus:2 | framework g must accept or decline the offer',
-      'used | tasks of framework g use it | cpus:1',
+      'used | the resources are in use by tasks of framework g | cpus:1',
     ]
-    const usual = [...offers, 'used | tasks of framework i use it | cpus:2']
+    const usual = [...offers, 'used | the resources are in use by tasks of framework i | cpus:2']
     t.strictSame(said(bed), usual)
     agent.reclaimingFor = 'h'
     t.strictSame(said(bed), usual)
     agent.reclaimingFor = 'f'
     t.strictSame(said(bed), [
       ...offers,
-      "used | tasks of framework i use it, some of which are being preempted because role 'f' is below its share | cpus:2",
+      "used | the resources are in use by tasks of framework i, some of which are being preempted because role 'f' is below its fair share | cpus:2",
     ])
   },
 )

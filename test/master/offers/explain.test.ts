@@ -16,7 +16,7 @@ t.test('without agents, the explanation says that none is registered', async t =
   })
   t.match(
     whyText(why),
-    /^framework 'batch' \(.*\)\n\nOffered now: nothing\n\nWhat keeps .*\n {2}- no agent/,
+    /^framework 'batch' \(.*\)\n\nOffered now: nothing\n\nWhy the rest is not offered .*\n {2}- no agent/,
   )
 })
 
@@ -82,7 +82,7 @@ t.test('a task is reported as waiting for its agent, or with its terminal state'
   await c.settle()
   const ended: Why = await c.json('/why?task=t1')
   t.match(ended, { about: /^task 't1' of framework 'web'/, reasons: [{ code: 'launched' }] })
-  t.match(ended.reasons[0]!.reason, /^it is TASK_FAILED on host-1: out of memory$/)
+  t.match(ended.reasons[0]!.reason, /^the task is TASK_FAILED on host-1: out of memory$/)
 })
 
 t.test('a request without a subject, or for an unknown one, gets an error', async t => {
@@ -177,12 +177,15 @@ t.test('a task is explained with its agent and its state', async t => {
   t.strictSame(await why(), said({ code: 'staging', reason, remedy }))
   agent.update('t1', 'TASK_RUNNING')
   await c.settle()
-  t.strictSame(await why(), said({ code: 'launched', reason: 'it is TASK_RUNNING on host-1' }))
+  t.strictSame(
+    await why(),
+    said({ code: 'launched', reason: 'the task is TASK_RUNNING on host-1' }),
+  )
   c.world.crash(agent.runtime.address)
   await c.settle()
-  const lost = 'it is TASK_UNREACHABLE on host-1: Agent host-1 disconnected'
+  const lost = 'the task is TASK_UNREACHABLE on host-1: Agent host-1 disconnected'
   t.strictSame(await why(), said({ code: 'launched', reason: lost }))
   await c.world.advance(100_000)
-  const gone = `it is TASK_UNREACHABLE on agent ${agent.id}: Agent host-1 disconnected`
+  const gone = `the task is TASK_UNREACHABLE on agent ${agent.id}: Agent host-1 disconnected`
   t.strictSame(await why(), said({ code: 'launched', reason: gone }))
 })

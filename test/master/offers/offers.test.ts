@@ -388,9 +388,7 @@ t.test('/offers/why reports what prevents an offer to a framework', async t => {
   t.same(await waits(greedy.id!), [
     { agents: 1, reason: 'the agent is currently offered to this framework' },
   ])
-  t.match(await waits(busy.id!), [
-    { agents: 1, reason: /offered to framework 'greedy'.*at present/ },
-  ])
+  t.match(await waits(busy.id!), [{ agents: 1, reason: /currently offered to framework 'greedy'/ }])
 })
 
 t.test('reasons for a waiting framework are sorted by frequency, over at most 100 agents', t => {
@@ -406,11 +404,13 @@ t.test('reasons for a waiting framework are sorted by frequency, over at most 10
   const explain = (id: string) => [
     { frameworkId: 'other', role: '*', reason: 'not asked about' },
     { frameworkId: 'waiting', role: 'a', reason: undefined },
-    ...(id === 'S99' ? [] : [{ frameworkId: 'waiting', role: 'b', reason: 'nothing is free' }]),
+    ...(id === 'S99'
+      ? []
+      : [{ frameworkId: 'waiting', role: 'b', reason: 'the agent has no free resources' }]),
   ]
   const m = { state, allocator: { explain } } as unknown as MasterContext
   t.same(whyNoOffer(m, 'waiting'), [
-    { reason: 'nothing is free', agents: 58 },
+    { reason: 'the agent has no free resources', agents: 58 },
     {
       reason: "the free resources are currently offered to framework 'web' (other)",
       agents: 40,

@@ -332,7 +332,9 @@ t.test('a drain that ends with its agent is written once, and survives a failove
   t.equal(await called(c, 'DEACTIVATE_AGENT', { agent_id: { value: 'x' } }), '400 Unknown agent')
   t.equal(await called(c, 'DRAIN_AGENT', { agent_id }), '200')
   t.match(await c.json('/drains'), {
-    drains: [{ hostname: 'host-1', tasks: 0, until: undefined, waits_for: /^the agent is away/ }],
+    drains: [
+      { hostname: 'host-1', tasks: 0, until: undefined, waits_for: /^the agent is disconnected/ },
+    ],
   })
   t.equal(await called(c, 'MARK_AGENT_GONE', { agent_id }), '200')
   t.match(await said(c, `/files/read?path=/x&agent_id=${agent.id}`), /^404 Agent host-1.* is gone/)

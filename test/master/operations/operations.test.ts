@@ -176,7 +176,7 @@ t.test('an operation that cannot be performed is refused with the reason', async
   const [cpu] = parseResources('cpus:1').list()
   const cases: readonly (readonly [OfferOperation, RegExp])[] = [
     [{ type: 'RESERVE', reserve: own('cpus:9') }, /^cpus\(allocated: db\):4; .* does not contain/],
-    [{ type: 'RESERVE', reserve: {} }, /names none/],
+    [{ type: 'RESERVE', reserve: {} }, /has no resources/],
     [reserve('cpus:1'), /attempted by principal 'p', but .* with no principal set/],
     [{ type: 'RESERVE', reserve: own('cpus:1', 'q') }, /does not match .* with principal 'q'/],
     [

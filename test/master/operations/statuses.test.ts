@@ -444,7 +444,7 @@ t.test("a role's own reservations are released, refined ones first", async t => 
   }
   t.equal(
     await said(c, '/give-back', `role=db&agent=${agents[0]!.id}&keep_data=true`),
-    '200 host-1: ports is given back\nhost-1: cpus:2 is given back\nhost-1: cpus:2 is given back',
+    '200 host-1: ports was released\nhost-1: cpus:2 was released\nhost-1: cpus:2 was released',
   )
   t.strictSame(
     (await c.json('/holdings')).holdings.map((it: Record<string, unknown>) => [

@@ -35,7 +35,10 @@ t.test('registered agents determine which host name and address belong together'
     schedule.validatePair({ hostname: 'a', ip: '10.0.0.2' }),
     /^Machine '.*' has a host name and an IP address of different machines; a registered agent has {"hostname":"a",/,
   )
-  t.match(schedule.validatePair({ hostname: 'c', ip: '10.0.0.2' }), /there is {"hostname":"b",/)
+  t.match(
+    schedule.validatePair({ hostname: 'c', ip: '10.0.0.2' }),
+    /a registered agent has {"hostname":"b",/,
+  )
 })
 
 t.test('an ambiguous or unknown name is rejected', async t => {

@@ -72,7 +72,7 @@ t.test('with keep_data nothing is released if a volume would be destroyed', asyn
   const before = total()
   const [status, why] = await giveBack('role=db&keep_data=true')
   t.equal(status, 409)
-  t.match(why, /volumes of role 'db': data/)
+  t.match(why, /data for role 'db': data/)
   t.match(await giveBack('role=db&keep_data=yes'), [400, /'yes' is neither true nor false/])
   t.strictSame(total(), before)
   c.world.crash(HOST)
@@ -91,8 +91,8 @@ t.test('one call releases free reservations, and reports those in use', async t 
   t.strictSame(await giveBack('role=db'), [
     200,
     `host-1: volume 'data' (disk:100) is in use; stop its tasks first
-host-1: cpus:1 is given back
-host-1: disk:200 is given back
+host-1: cpus:1 was released
+host-1: disk:200 was released
 host-1: cpus:1 is in use; stop its tasks first
 `,
   ])
@@ -100,7 +100,7 @@ host-1: cpus:1 is in use; stop its tasks first
   await c.settle()
   db.say({ type: 'TEARDOWN' })
   await c.settle()
-  t.match(await giveBack('role=db'), [200, /volume 'data' \(disk:100\) is given back\n/])
+  t.match(await giveBack('role=db'), [200, /volume 'data' \(disk:100\) was released\n/])
   t.strictSame(total(), PLAIN)
   t.strictSame(await giveBack('role=db'), [200, "nothing is reserved for role 'db'\n"])
 })

@@ -194,7 +194,7 @@ t.test('a terminal belongs to its opener, and can be resized without input', asy
     { terminal: 'x', data: btoa('a') },
   ])
   await c.world.advance(30_000)
-  t.match(await next(), { end: /^The connection to agent host-1 is lost/ }, 'it does not answer')
+  t.match(await next(), { end: /^The connection to agent host-1 was lost/ }, 'it does not answer')
   await c.settle()
   t.strictSame(heard.slice(3), [{ closed: true }])
   const [closed] = c.log.records.filter(({ message }) => message === 'terminal closed')

@@ -146,10 +146,7 @@ t.test('an operator names the grace period of a kill in seconds', async t => {
   t.strictSame([...new Set(noted.map(({ fields }) => fields['message']))], [undefined])
   c.world.crash(agent.runtime.address)
   await c.settle()
-  t.equal(
-    await kill(''),
-    `409 Task 't1' is out of reach with its agent ${agent.id}, so nothing can be killed there now.`,
-  )
+  t.equal(await kill(''), `409 Task 't1' cannot be killed: its agent ${agent.id} is unreachable.`)
 })
 
 t.test('the command of a task is fetched from its agent, or a reason is given', async t => {
@@ -268,7 +265,7 @@ t.test('retained output is served as text without a partial character, or as bas
   await c.running(await c.subscribed(framework), agent, 't0')
   t.equal(
     await said(c, '/task/output?framework=F&task=t0'),
-    "404 No output of task 't0' is kept.",
+    "404 No output of task 't0' was retained.",
     'the task runs again',
   )
   const none = await Cluster.start({ flags: { kept_tails: '0B' } })
@@ -313,7 +310,7 @@ t.test('a mutating route requires the readwrite realm, and lists its methods', a
   }
   t.equal((await c.get('/state')).headers?.['cache-control'], 'no-cache')
   const help = bodyText(await c.get('/help?format=json'))
-  t.match(help, /A page of the offers: \?search=&(\w+=&)+sort=&offset=&limit=/)
+  t.match(help, /Return a page of the offers: \?search=&(\w+=&)+sort=&offset=&limit=/)
 })
 
 t.test('a framework belongs to the principal that has subscribed it', async t => {

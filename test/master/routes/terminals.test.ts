@@ -177,7 +177,7 @@ t.test('a failure to open a terminal is reported with the reason', async t => {
   await lost.next()
   c.world.crash(agent.runtime.address)
   await c.world.advance(1_000)
-  t.match((await lost.next()).end, /connection to agent one is lost/)
+  t.match((await lost.next()).end, /connection to agent one was lost/)
   t.match(saidBy(await post('/terminal', form('t3'))), [502, /not connected/])
 })
 

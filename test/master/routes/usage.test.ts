@@ -114,7 +114,7 @@ t.test('an operator kills a task', async t => {
     return [response.status, bodyText(response)] as const
   }
   t.match(await kill('task=t1'), [400, /Expecting 'framework='/])
-  t.match(await kill(`framework=${a.id}&task=t1&grace=soon`), [400, /'soon' is no number/])
+  t.match(await kill(`framework=${a.id}&task=t1&grace=soon`), [400, /'soon' is not a number/])
   t.match(await kill(`framework=${a.id}&task=t1&grace=9999999`), [400, /below 1000000/])
   t.match(await kill('framework=F&task=t1'), [404, /Framework 'F' has no task/])
   t.match(await kill(`framework=${a.id}&task=t2`), [404, /has no task 't2'/])
@@ -130,7 +130,7 @@ t.test('an operator kills a task', async t => {
   one.update('t1', 'TASK_KILLED')
   await c.status(a, 't1', 'TASK_KILLED')
   await c.world.advance(1_000)
-  const noted = c.log.records.filter(record => JSON.stringify(record).includes('asked by ops'))
+  const noted = c.log.records.filter(record => JSON.stringify(record).includes('requested by ops'))
   t.equal(noted.length, 1, 'the log says who it was')
   t.match(await kill(`framework=${a.id}&task=t1`), [409, /has ended: it is TASK_KILLED/])
 })
@@ -145,7 +145,7 @@ t.test('a disconnected agent receives the kill when it reregisters', async t => 
   await c.settle()
   const body = Buffer.from(`framework=${a.id}&task=t1`)
   const answer = await c.request({ ...request('/kill', {}, 'POST'), body })
-  t.match([answer.status, bodyText(answer)], [202, /killed when the agent is back/])
+  t.match([answer.status, bodyText(answer)], [202, /killed when the agent reconnects/])
   const back = reborn(c, one, address)
   await c.reregister(back)
   await c.settle()
