@@ -1,11 +1,12 @@
-// Finds the leading master, and follows changes of leader. For agents and schedulers.
+// Detects the leading master for agents and schedulers, and follows changes of leader.
 //
-// One live master is enough to begin with, whether it leads or not: masters know each other (search.ts). The detector then long-polls one master,
-// which answers as soon as the leader or the set of masters changes (messages/detector.ts). Learned addresses are kept, so the detector also finds
-// the leader when all masters that its user named are gone.
+// Any live master is enough as a seed, since masters know each other (search.ts). The detector then
+// long-polls one master, which responds when the leader or the set of masters changes
+// (messages/detector.ts). Learned addresses are cached, so the leader is found even when all seed
+// masters are gone.
 //
-// An answer may be out of date for a moment. That is harmless: a master is appointed only when it says itself that it leads, and if it is deposed,
-// the polled master reports that.
+// A response may be briefly out of date. That is harmless: a master is accepted only when it
+// reports itself as the leader, and the polled master reports when it is deposed.
 
 import type { Context } from '../actors/actor.ts'
 import { type Address, addressOf, parseAddress, type Pid, pid } from '../actors/pid.ts'
@@ -20,7 +21,7 @@ import {
 import { leaderPid } from './master-node.ts'
 import { type Found, type Said, search, whyNoLeader } from './search.ts'
 
-/** Time allowed for an answer, in addition to the time for which the master may hold the request. */
+/** Response timeout, in addition to the duration of the long poll. */
 const TIMEOUT_MS = seconds(2.5)
 /** Duration of the long poll if there is only one master: there is no other master to try, and a broken connection is noticed at once. */
 const ALONE_WAIT_MS = minutes(10)
@@ -35,7 +36,7 @@ const SEARCH_RETRY_MS = seconds(30)
 const ELECTION_MS = seconds(4)
 /** Most masters to remember besides those that the user named. */
 const MAX_LEARNED = 16
-/** The value of `known` for a request that is to be answered at once: no master has this id. */
+/** The value of `known` that makes a master respond immediately: no master has this id. */
 const NOBODY = ''
 
 export interface DetectionOptions {
@@ -76,13 +77,16 @@ export class Detection {
     this.#isEnded = true
   }
 
-  /** Why no leader is known, for people. Undefined if a leader is known, during an election, or if the only known master does not answer. */
+  /**
+   * Why no leader is known, for display. Undefined if a leader is known, during an election, or if
+   * the only known master does not respond.
+   */
   get trouble(): string | undefined {
     if (!this.#lost || this.#o.context.clock.now() - this.#lost.sinceMs < ELECTION_MS)
       return undefined
     const { said } = this.#lost
     const isHeard = said.size > 1 || [...said.values()].some(answer => answer)
-    return isHeard ? `no leading master is found: ${whyNoLeader(said)}` : undefined
+    return isHeard ? `no leading master found: ${whyNoLeader(said)}` : undefined
   }
 
   get #masters(): readonly Address[] {

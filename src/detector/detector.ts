@@ -1,5 +1,5 @@
-// Tells agents and schedulers which master leads, now and after each change. A detector either asks masters, one of whose
-// addresses is known (detection.ts), or looks into ZooKeeper (zookeeper-detection.ts).
+// Reports the leading master to agents and schedulers, now and after each change. A detector either
+// queries the masters (detection.ts) or watches ZooKeeper (zookeeper-detection.ts).
 
 import type { Context } from '../actors/actor.ts'
 import type { Pid } from '../actors/pid.ts'
@@ -12,8 +12,8 @@ export interface Detector {
   begin(): void
   end(): void
   /**
-   * Why no leader is known, for people: which masters answer, and what they say. Undefined if a leader is known, during an election, and if the
-   * detector logs the problem itself.
+   * Why no leader is known, for display. Undefined if a leader is known, during an election, and if
+   * the detector logs the problem itself.
    */
   readonly trouble?: string | undefined
 }

@@ -1,4 +1,4 @@
-// The flags that say where the masters are. All commands share them.
+// The flags that locate the masters, shared by all commands.
 
 import { seconds } from '../base/duration.ts'
 import { messageOf } from '../base/errors.ts'
@@ -12,7 +12,7 @@ interface Group {
 
 /** The flag `--master` of all programs that look for a master. */
 export const MASTER_OPTIONS = {
-  help: 'The master: host:port; without a port 5050. Of several masters any of them, or better all, with commas between: the leading one is found through each that lives. Where ZooKeeper knows who leads: zk://host:port/path. Also file:///path of a file with one of these.',
+  help: 'Address of the master: host:port (default port 5050). For several masters, a comma-separated list of some or all of them; the leader is found through any live one. With ZooKeeper: zk://host:port/path. Also file:///path of a file that contains one of these.',
   example: '127.0.0.1:5050',
   validate: whyNoMasters,
   shown: hidePassword,
@@ -27,7 +27,7 @@ export const zkSessionTimeoutFlag = (group: string) =>
     group,
     default: DEFAULT_ZK_SESSION_TIMEOUT_MS,
     min: seconds(1),
-    help: 'How long ZooKeeper waits for a process that says nothing before it takes it for gone. ZooKeeper has limits of its own for it, by default 4secs to 40secs.',
+    help: 'ZooKeeper session timeout, after which an unresponsive process counts as dead. ZooKeeper limits it, by default to between 4secs and 40secs.',
   })
 
 /** `--zk` and `--zk_session_timeout`. */
@@ -42,7 +42,7 @@ export const zkFlags = ({
 }) => ({
   zk: flag.string({
     group,
-    help: `${help} The password is seen by whoever sees the command line; a file given as file:///path hides it.`,
+    help: `${help} A password on the command line is visible to other users; use file:///path to hide it.`,
     example,
     validate: text => {
       try {

@@ -1,4 +1,4 @@
-// Reads the place where the leading master is to be looked for: an address, a list of addresses, or zk://…. Pure.
+// Parses the location of the masters: an address, a list of addresses, or zk://….
 
 import type { Address } from '../actors/pid.ts'
 import { seconds } from '../base/duration.ts'
@@ -25,7 +25,7 @@ export function parseMasters(text: string): readonly [Address, ...Address[]] | Z
   const addresses = masterAddresses(text)
   if (addresses) return addresses
   throw new UserError('invalid_value', masterProblem(text), {
-    hint: 'Write host:port, such as 127.0.0.1:5050; of several masters all, with commas between; or zk://host:port/path.',
+    hint: 'Use host:port, such as 127.0.0.1:5050, a comma-separated list of masters, or zk://host:port/path.',
   })
 }
 

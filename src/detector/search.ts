@@ -3,7 +3,7 @@
 
 import type { Address } from '../actors/pid.ts'
 
-/** One master's answer. */
+/** One master's response. */
 export interface Said {
   /** Whether the master that answers leads. */
   readonly leads: boolean
@@ -19,11 +19,14 @@ export interface Said {
 export interface Found<S extends Said> {
   /** Undefined if no master says that it leads. */
   readonly leader: Address | undefined
-  /** The answers so far, in the order of the questions; undefined for a master that does not answer. */
+  /**
+   * The responses so far, in the order of the requests; undefined for a master that does not
+   * respond.
+   */
   readonly said: ReadonlyMap<Address, S | undefined>
 }
 
-/** Most masters to ask. Masters that name ever more masters cannot make a search endless. */
+/** Bounds a search, even if masters name ever more masters. */
 const MAX_ASKED = 64
 
 /** Searches for the leader. `ask` must resolve with undefined if there is no answer, and never reject. */
@@ -64,7 +67,7 @@ export function search<S extends Said>(
   })
 }
 
-/** Says who answered and who did not, after a search that has found no leader. */
+/** Describes the responses of a search that has found no leader. */
 export function whyNoLeader(said: Found<Said>['said']): string {
   const silent = [...said].flatMap(([master, answer]) => (answer ? [] : [master]))
   const unaware = [...said].flatMap(([master, answer]) =>
@@ -73,11 +76,11 @@ export function whyNoLeader(said: Found<Said>['said']): string {
   const parts = [...said].flatMap(([master, answer]) => {
     if (!answer?.leader.length) return []
     // A master that is elected reads the registry before it leads.
-    if (answer.leader.includes(master)) return [`${master} is about to lead`]
-    return [`${master} says that ${answer.leader[0]} leads`]
+    if (answer.leader.includes(master)) return [`${master} is elected and still recovering`]
+    return [`${master} reports ${answer.leader[0]} as the leader`]
   })
-  if (unaware.length > 0) parts.push(`${listed(unaware, 'answers', 'answer')} that nobody leads`)
-  if (silent.length > 0) parts.push(`${listed(silent, 'does', 'do')} not answer`)
+  if (unaware.length > 0) parts.push(`${listed(unaware, 'reports', 'report')} no leader`)
+  if (silent.length > 0) parts.push(`${listed(silent, 'does', 'do')} not respond`)
   return parts.join('; ')
 }
 

@@ -50,11 +50,11 @@ export class ZooKeeperDetection {
   #heard([oldest]: readonly Member[]): Promise<void> | void {
     const { context, changed } = this.#o
     // Nobody leads during an election. Agents and schedulers notice by themselves that the old leader is gone.
-    if (!oldest) return this.#complainOf('no master leads; waiting for one')
+    if (!oldest) return this.#complainOf('no leading master; waiting for an election')
     const info = masterInfoIn(oldest)
     const leader = info && leaderPid(info)
     if (!leader) {
-      return this.#complainOf(`what ${oldest.name} says of the leading master is not understood`)
+      return this.#complainOf(`failed to parse the leading master's node ${oldest.name}`)
     }
     if (info.id === this.#known) return
     this.#known = info.id

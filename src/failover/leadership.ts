@@ -38,7 +38,7 @@ export function leadsAlone<L>(kind: string, self: L): Leadership<L> {
 /** Throws, which ends the process, if this process was paused for so long that another one may lead. */
 export function assertHeld(leadership: Leadership<unknown>): void {
   if (!leadership.holds())
-    throw new LostLeadershipError(`another ${leadership.kind} may lead by now`)
+    throw new LostLeadershipError(`another ${leadership.kind} may have become the leader`)
 }
 
 export interface ElectionTerms<L> {
@@ -69,9 +69,7 @@ export function leadsByElection<L>(
     },
     elected: () => elected.resolve(),
     lost: () => {
-      throw new LostLeadershipError(
-        `too few of the other ${kind}s have confirmed that this one leads`,
-      )
+      throw new LostLeadershipError(`no quorum of ${kind}s has renewed this one's lease`)
     },
   })
   runtime.spawn(election, ELECTION_ID)
@@ -103,7 +101,7 @@ export function leadsThroughZooKeeper<L>(
     },
     elected: () => elected.resolve(),
     lost: why => {
-      throw new LostLeadershipError(`ZooKeeper may have let another ${kind} lead: ${why}`)
+      throw new LostLeadershipError(`ZooKeeper may have elected another ${kind}: ${why}`)
     },
   })
   runtime.spawn(contender)

@@ -1,4 +1,5 @@
-// HTTP requests that reach a standby are answered by the leader. Scripts and load balancers can therefore use the address of any process.
+// Forwards HTTP requests from a standby to the leader, so that scripts and load balancers can use
+// the address of any process.
 
 import * as v from 'valibot'
 import { Actor } from '../actors/actor.ts'
@@ -62,14 +63,14 @@ export class RelayActor extends Actor {
 
   protected override initialize(): void {
     for (const path of this.#o.paths)
-      this.route(path, 'Answered by the leader.', request => this.#pass(request), 'open')
+      this.route(path, 'Forwarded to the leader.', request => this.#pass(request), 'open')
   }
 
   async #pass(request: HttpRequest): Promise<HttpResponse> {
     const leader = this.#o.leader()
     // If this process is the leader, it has just been elected and is still reading its records.
     if (leader === undefined || leader === addressOf(this.self))
-      return text(503, 'No process leads at present. Try again in a few seconds.\n')
+      return text(503, 'No leader is elected. Retry in a few seconds.\n')
     const { method, path, query, body } = request
     const headers = this.#passedOn(request, leader)
     const own = withoutId(path, RELAY_ID)
@@ -89,7 +90,7 @@ export class RelayActor extends Actor {
     } catch (error) {
       if (!(error instanceof AskError)) throw error
       const status = error.code === 'TIMEOUT' ? 504 : 502
-      return text(status, `The leader, ${leader}, does not answer: ${error.message}\n`)
+      return text(status, `The leader, ${leader}, does not respond: ${error.message}\n`)
     }
   }
 

@@ -113,7 +113,7 @@ export class StoreActor extends Actor {
 
   protected override exited(pid: Pid): void {
     throw new UserError('store_failed', `The replicated log, ${pid}, has ended.`, {
-      hint: 'The log of this process says why, before this; start again when that is mended.',
+      hint: 'See the earlier log lines for the cause, fix it, and restart the process.',
     })
   }
 
@@ -140,7 +140,7 @@ export class StoreActor extends Actor {
 
   /** Appends the previous values of the records that an incomplete commit has changed. */
   #rollBack(changes: readonly Change[]): Promise<number> {
-    this.log.warn({ changes: changes.length }, 'an incomplete commit is rolled back')
+    this.log.warn({ changes: changes.length }, 'rolling back an incomplete commit')
     const previous = changes.map(({ table, key }) => ({
       table,
       key,

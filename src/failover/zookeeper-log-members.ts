@@ -86,8 +86,8 @@ export function followLogMembers(
 function tooManyError(listed: readonly Address[], quorum: number, kind: string): UserError {
   return new UserError(
     'invalid_flags',
-    `A quorum of ${quorum} belongs to ${ensembleOf(quorum)} ${kind}s, but ZooKeeper lists ${new Set(listed).size}: ${listed.join(', ')}.`,
-    { hint: 'Stop those that are too many, or start all with a larger --quorum.' },
+    `A quorum of ${quorum} allows ${ensembleOf(quorum)} ${kind}s, but ZooKeeper lists ${new Set(listed).size}: ${listed.join(', ')}.`,
+    { hint: 'Stop the extra processes, or start all with a larger --quorum.' },
   )
 }
 

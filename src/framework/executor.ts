@@ -24,7 +24,7 @@ export interface ExecutorEnvironment {
   readonly executorId: ExecutorID
   /** How long the executor waits for a disconnected agent; undefined if the executor ends with the agent (no checkpointing). */
   readonly recoveryTimeoutMs: number | undefined
-  /** The longest pause between two attempts to reach an agent that is away; undefined if the agent sets no limit. */
+  /** The longest pause between two attempts to reach a disconnected agent; undefined if the agent sets no limit. */
   readonly maxRetryMs: number | undefined
   /** The time between the request to shut down and SIGKILL. */
   readonly shutdownGraceMs: number
@@ -76,7 +76,7 @@ export type StatusUpdate = Pick<TaskStatus, 'task_id' | 'state'> &
  */
 const BROKEN_CONNECTION_MS = seconds(2)
 
-/** How long an executor that ends waits for the agent to store its last updates. */
+/** How long a stopping executor waits for the agent to store its last updates. */
 const LAST_WORDS_MS = seconds(1)
 
 /**
@@ -138,7 +138,7 @@ export abstract class Executor extends Subscriber {
 
   /** The agent refuses this executor. The executor ends when this callback has returned. */
   protected error(message: string): void | Promise<void> {
-    this.log.error({ reason: message }, 'the agent refuses this executor')
+    this.log.error({ reason: message }, 'the agent rejected this executor')
   }
 
   // Calls.
@@ -160,7 +160,7 @@ export abstract class Executor extends Subscriber {
     if (this.isSubscribed) this.#agent.update(status)
   }
 
-  /** Sends bytes to the scheduler; a string as UTF-8. Messages may be lost, and are lost while the agent is away. */
+  /** Sends bytes to the scheduler; a string as UTF-8. Messages may be lost, and are lost while the agent is disconnected. */
   sendMessage(data: Uint8Array | string): void {
     if (!this.isSubscribed) return
     this.#agent.message(encodeData(data))
@@ -202,7 +202,7 @@ export abstract class Executor extends Subscriber {
     const { recoveryTimeoutMs = BROKEN_CONNECTION_MS } = this.#environment
     this.#lostAtMs ??= this.clock.now()
     if (this.clock.now() - this.#lostAtMs < recoveryTimeoutMs) return
-    this.log.warn({ agent: this.server }, 'the agent is gone: this executor ends')
+    this.log.warn({ agent: this.server }, 'lost the connection to the agent; shutting down')
     return this.#endAfter(this.shutdown())
   }
 

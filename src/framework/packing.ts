@@ -81,7 +81,7 @@ export class Space {
     assert(first, 'there is an offer')
     assert(
       list.every(offer => offer.agent_id.value === first.agent_id.value),
-      'offers that are used together are of one agent',
+      'offers that are used together must be of one agent',
     )
     this.offer = first
     this.resources = Resources.sum(list.map(offer => Resources.of(offer.resources)))

@@ -1,3 +1,3 @@
-// Programs import these from here. The files of `process/` are the only ones of this folder that touch the machine.
+// Re-exports for a released import path. Only the files of `process/` do I/O.
 
 export { runExecutor, type RunOptions, runScheduler } from './process/run.ts'

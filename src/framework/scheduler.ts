@@ -54,10 +54,10 @@ type WithoutId<T> = T extends unknown ? Omit<T, 'framework_id'> : never
 /** Delay before unanswered launches are first reconciled after a subscription. In this time agents re-register and report most tasks. */
 const FIRST_QUESTION_MS = seconds(1)
 const LONGEST_QUESTION_MS = seconds(60)
-/** How long `teardown` waits for a master that is away. */
+/** How long `teardown` waits for a disconnected master. */
 const LEAVING_MS = seconds(5)
 const NOT_TOLD =
-  "the master could not be told that this framework ends: its tasks run on for the framework's failover_timeout, counted from the master's return"
+  "failed to send TEARDOWN to the master: the tasks keep running for the framework's failover_timeout, counted from the master's return"
 
 /**
  * Decides what a framework runs, and where. Subclass it, override the callbacks that you need, and hand an instance to
@@ -77,7 +77,7 @@ export abstract class Scheduler extends SchedulerCallbacks {
   readonly #launches = new UnansweredLaunches()
   #question: Timer | undefined
   #ended: 'teardown' | 'stop' | 'error' | undefined
-  /** `teardown` was called while the master was away, and waits for it. */
+  /** `teardown` was called while the master was disconnected, and waits for it. */
   #leaving = false
 
   /** Throws a `UserError` if `master` is not the address of a master. */
@@ -118,10 +118,10 @@ export abstract class Scheduler extends SchedulerCallbacks {
 
   /** The master refuses this framework, or has ended it. The scheduler ends when this callback has returned. */
   protected error(message: string, code?: SchedulerErrorCode): void | Promise<void> {
-    this.log.error({ reason: message, code }, 'the master refuses this framework')
+    this.log.error({ reason: message, code }, 'the master rejected this framework')
   }
 
-  /** Ctrl-C or SIGTERM. Ends the framework; an override calls `teardown` or `stop` when it has tidied up. */
+  /** Ctrl-C or SIGTERM. Ends the framework; an override calls `teardown` or `stop` after its cleanup. */
   interrupted(): void {
     this.teardown()
   }
@@ -253,7 +253,10 @@ export abstract class Scheduler extends SchedulerCallbacks {
     if (this.#ended || this.#leaving) return
     if (this.isSubscribed || !this.frameworkId) return this.#tearDown()
     this.#leaving = true
-    this.log.warn(this.frameworkId, 'the master is away: waiting for it, to end the tasks')
+    this.log.warn(
+      this.frameworkId,
+      'the master is disconnected; waiting for it to tear down the framework',
+    )
     this.delay(LEAVING_MS, () => {
       this.log.error(this.frameworkId!, NOT_TOLD)
       this.#end('error')

@@ -52,7 +52,7 @@ export abstract class Subscriber extends Actor {
 
   /**
    * @param server where to subscribe; absent for the leading master, which `lookFor` finds
-   * @param maxRetryMs the longest pause between two attempts to reach a server that is away
+   * @param maxRetryMs the longest pause between two attempts to reach a disconnected server
    */
   constructor(server?: Pid, maxRetryMs = MAX_RETRY_MS) {
     super()
@@ -92,7 +92,7 @@ export abstract class Subscriber extends Actor {
     this.#complain = rateLimited(() => this.clock.now(), COMPLAINT_INTERVAL_MS)
     this.#complainOfMasters = rateLimited(() => this.clock.now(), COMPLAINT_INTERVAL_MS)
     if (this.#masters === undefined && this.#server === undefined) {
-      throw new UserError('invalid_value', 'It is not known where the master is.', {
+      throw new UserError('invalid_value', 'The address of the master is unknown.', {
         hint: 'A scheduler whose master is found through ZooKeeper or a file has to be run by runScheduler.',
       })
     }
@@ -119,7 +119,7 @@ export abstract class Subscriber extends Actor {
     this.#isFound = true
     this.#askedAtMs = undefined
     this.#backoff.reset()
-    if (this.isSubscribed) return this.#lost('another master leads')
+    if (this.isSubscribed) return this.#lost('the leading master changed')
     this.#subscribe()
   }
 
@@ -133,7 +133,7 @@ export abstract class Subscriber extends Actor {
     this.#retry?.cancel()
     this.#retry = this.delay(Math.max(ANSWER_LIMIT_MS, this.#backoff.limitMs), () => {
       this.#backoff.nextMs(this.random)
-      if (this.clock.now() - this.#askedAtMs! >= TIMEOUT_MS) this.#report('no answer yet')
+      if (this.clock.now() - this.#askedAtMs! >= TIMEOUT_MS) this.#report('no response yet')
       this.#subscribe()
     })
   }
@@ -145,7 +145,7 @@ export abstract class Subscriber extends Actor {
 
   protected override exited(gone: Pid): void | Promise<void> {
     if (gone !== this.#server) return
-    return this.#lost(this.isSubscribed ? 'the connection was lost' : 'it does not answer')
+    return this.#lost(this.isSubscribed ? 'the connection was lost' : 'the server does not respond')
   }
 
   #lost(reason: string): void | Promise<void> {
@@ -178,7 +178,9 @@ export abstract class Subscriber extends Actor {
     if (this.isSubscribed) {
       // A former leader answered first. The current leader gets another SUBSCRIBE.
       if (from === this.#server && from !== this.#answered) {
-        this.dispatch(() => (this.isSubscribed ? this.#lost('another master leads') : undefined))
+        this.dispatch(() =>
+          this.isSubscribed ? this.#lost('the leading master changed') : undefined,
+        )
       }
       return false
     }

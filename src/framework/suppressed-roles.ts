@@ -37,7 +37,7 @@ export class SuppressedRoles {
     const own = this.#own()
     const foreign = roles.find(role => !own.includes(role))
     if (foreign === undefined) return
-    throw new UserError('invalid_value', `'${foreign}' is no role of this framework.`, {
+    throw new UserError('invalid_value', `'${foreign}' is not a role of this framework.`, {
       hint: `Its roles are ${own.join(', ')}.`,
     })
   }

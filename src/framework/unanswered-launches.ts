@@ -12,7 +12,7 @@ import { whyTooLarge } from '../messages/size.ts'
 import { stateFor, type TaskStatus } from '../messages/status.ts'
 import type { TaskInfo } from '../messages/task.ts'
 
-/** The status of a task whose launch could not be sent because the master was away. */
+/** The status of a task whose launch could not be sent because the master was disconnected. */
 export function unsent(
   { task_id, agent_id }: Launched,
   framework: FrameworkInfo,
@@ -49,7 +49,7 @@ export class UnansweredLaunches {
   launched(operations: readonly OfferOperation[]): void {
     const tooLarge = whyTooLarge('call', operations)
     if (tooLarge !== undefined) {
-      throw new UserError('invalid_value', `What these offers are accepted for ${tooLarge}.`, {
+      throw new UserError('invalid_value', `The list of operations ${tooLarge}.`, {
         hint: 'Launch fewer tasks with one call, or make their descriptions smaller: TaskInfo.data is not for files.',
       })
     }

@@ -28,7 +28,7 @@ export function queryOf<Row>(kind: ListKind<Row>, query: URLSearchParams): ListQ
     const wanted = (known ? given.split(',') : [given]).filter(Boolean)
     const stranger = known && wanted.find(one => !known.includes(one))
     if (stranger !== undefined) {
-      return `There is no ${name} '${stranger}'. Expecting one or more of ${known!.join(', ')}.`
+      return `Unknown ${name} '${stranger}'. Expecting one or more of ${known!.join(', ')}.`
     }
     if (wanted.length === 0) continue
     filters.push(row => wanted.some(one => names(row).includes(one)))
@@ -37,12 +37,12 @@ export function queryOf<Row>(kind: ListKind<Row>, query: URLSearchParams): ListQ
   const sort = query.get('sort') || kind.usualOrder
   const by = sort.replace(/^-/, '')
   if (!Object.hasOwn(kind.orders, by)) {
-    return `Nothing is sorted by '${by}'. Expecting one of ${Object.keys(kind.orders).join(', ')}, with '-' in front for the largest first.`
+    return `Unknown sort key '${by}'. Expecting one of ${Object.keys(kind.orders).join(', ')}, with a '-' prefix for descending order.`
   }
   const offset = wholeNumber(query, 'offset', 0)
   const limit = wholeNumber(query, 'limit', USUAL_ROWS)
   if (offset === undefined || limit === undefined) {
-    return `Expecting whole numbers from 0 on as 'offset' and 'limit'.`
+    return "Expecting non-negative integers as 'offset' and 'limit'."
   }
   return {
     filterText: texts.join(),

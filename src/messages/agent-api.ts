@@ -1,4 +1,4 @@
-// The agent's v1 API: calls that people and executors make over HTTP (agent.proto of Mesos).
+// The agent's v1 API: calls that operators and executors make over HTTP (agent.proto of Mesos).
 
 import * as v from 'valibot'
 import { CommandInfo } from './command.ts'

@@ -1,4 +1,4 @@
-// The conversation between an agent and the leading master: registration, liveness, tasks and their updates.
+// The protocol between an agent and the leading master: registration, liveness, tasks and their updates.
 //
 // Nearly all messages are casts. The sender repeats a message that must not be lost until the peer's own message answers it:
 // a registration until `registered`, an update until its acknowledgement.

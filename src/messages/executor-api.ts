@@ -1,4 +1,4 @@
-// The conversation between an executor and its agent: the v1 executor API.
+// The protocol between an executor and its agent: the v1 executor API.
 //
 // `ExecutorCall` and `ExecutorEvent` are Call and Event of mesos/v1/executor/executor.proto, the same over an actor
 // link as over HTTP.

@@ -19,8 +19,9 @@ export const Holding = message({
   /** When the reservation or volume was made, in seconds since the epoch. Absent if its agent does not remember, and for static reservations. */
   made: optional(double),
   /**
-   * The maker of the reservation or volume: an operator if there is no `framework_id`. `name`: the framework's, or the operator's
-   * principal. `exists`: whether that framework still exists; absent while the master cannot know, because it has just been elected.
+   * The creator of the reservation or volume: an operator if there is no `framework_id`. `name`:
+   * the framework's, or the operator's principal. `exists`: whether that framework still exists;
+   * absent while a newly elected master cannot know.
    */
   maker: optional(
     message({ framework_id: optional(text), name: optional(text), exists: optional(flag) }),
@@ -32,7 +33,10 @@ export const Holding = message({
 })
 export type Holding = v.InferOutput<typeof Holding>
 
-/** `giving_back`: agents that are away, and the roles whose reservations they give back when they return. */
+/**
+ * `giving_back`: disconnected agents, and the roles whose reservations they release when they
+ * return.
+ */
 export const Holdings = message({
   holdings: v.array(Holding),
   giving_back: v.array(

@@ -1,4 +1,4 @@
-// The conversation of the replicated log: replicas, the coordinator and recovery speak these messages.
+// The protocol of the replicated log, used by replicas, the coordinator and recovery.
 //
 // The algorithm is Multi-Paxos ("The Part-Time Parliament", "Paxos Made Simple", Lamport): one instance per position. A *proposal* is a ballot
 // number; a replica is acceptor and learner in one. Mesos' design document is docs/replicated-log-internals.md. Unlike in Mesos, a message type never

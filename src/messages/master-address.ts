@@ -21,6 +21,6 @@ export function masterAddresses(text: string): [string, ...string[]] | undefined
 
 /** The error message for a text that is not a valid address. */
 export function masterProblem(text: string): string {
-  if (text.includes(',')) return `'${text}' are not addresses of masters, host:port, each once`
-  return `'${text}' is not the address of a master, host:port`
+  if (text.includes(',')) return `'${text}' is not a list of distinct master addresses (host:port)`
+  return `'${text}' is not a master address (host:port)`
 }

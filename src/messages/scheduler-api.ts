@@ -1,4 +1,4 @@
-// The conversation between a scheduler and the leading master: the v1 scheduler API.
+// The protocol between a scheduler and the leading master: the v1 scheduler API.
 //
 // `Call` and `Event` are those of mesos/v1/scheduler/scheduler.proto, the same over an actor link as over HTTP.
 

@@ -1,5 +1,5 @@
-// The largest sizes of descriptions. They lie far below the size at which the transport drops a message without an answer,
-// so that the sender of a description that is too large gets an error.
+// Size limits of messages. They are far below the size at which the transport silently drops a
+// message, so that the sender gets an error.
 
 import { encode } from '../actors/wire/codec.ts'
 import { formatBytes } from '../base/bytes.ts'
@@ -29,5 +29,5 @@ export function whyTooLarge(kind: keyof typeof MAX_BYTES, described: unknown): s
   const bytes = encode(described).length
   const most = MAX_BYTES[kind]
   if (bytes <= most) return undefined
-  return `is described in ${bytes} bytes, and ${formatBytes(most)} are the most`
+  return `is ${bytes} bytes when encoded, and the limit is ${formatBytes(most)}`
 }

@@ -16,12 +16,8 @@ export function withinSize<S extends TaskStatus>(status: S): S {
   const kept = restFits ? { ...status } : essence(status)
   if (!dataFits) delete kept.data
   const most = dataFits ? MAX_BYTES.status : MAX_BYTES.statusData
-  const what = dataFits
-    ? 'what else it says'
-    : restFits
-      ? 'its data'
-      : 'its data and what else it says'
-  const note = `(${what} left out: more than ${formatBytes(most)})`
+  const what = dataFits ? 'other fields' : restFits ? 'its data' : 'data and other fields'
+  const note = `(${what} omitted: larger than ${formatBytes(most)})`
   return { ...kept, message: kept.message ? `${kept.message} ${note}` : note }
 }
 

@@ -8,7 +8,7 @@ import { double, integer, message, optional, repeated } from './schema.ts'
 /** CPU in cores, memory in bytes. A limit is absent if the task has none. `cpus_used` is absent if the task's CPU time is not known. */
 const amounts = {
   cpus_used: optional(double),
-  /** Processor time since the task's start, in seconds. */
+  /** CPU time since the task's start, in seconds. */
   cpu_seconds: optional(double),
   cpus_requested: optional(double),
   cpus_limit: optional(double),

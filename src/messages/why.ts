@@ -1,4 +1,5 @@
-// The master's answer to "why do I get nothing?": which resources are offered, and why the others are not.
+// The master's explanation of which resources it offers to a framework or role, and why it
+// withholds the others.
 
 import * as v from 'valibot'
 import { double, mapOf, message, optional, text, unsigned } from './schema.ts'

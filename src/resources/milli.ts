@@ -1,4 +1,4 @@
-// Scalars as whole numbers of thousandths. Mesos also counts three decimals (docs/attributes-resources.md). Sums of whole numbers
+// Scalars as integer thousandths. Mesos also counts three decimals (docs/attributes-resources.md). Sums of whole numbers
 // are exact; with fractions, tasks of 0.1 and 0.2 cpus would not fit into an offer of 0.3.
 
 /** A number of units as thousandths, rounded. */

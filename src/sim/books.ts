@@ -1,4 +1,4 @@
-// Checks a master's books (its in-memory state) after every step: they must be consistent, and a new master must read every registry write
+// Checks a master's in-memory state after every step: it must be consistent, and a new master must read every registry write
 // that was acknowledged to an earlier master.
 
 import type { MasterContext } from '../master/state/context.ts'
@@ -7,7 +7,7 @@ import { Registry } from '../master/registry/registry.ts'
 import type { AgentRecord } from '../master/state/records.ts'
 import { Resources } from '../resources/resources.ts'
 
-/** Checks the books of the leading master, and compares its registry with the acknowledged writes of earlier masters. */
+/** Checks the state of the leading master, and compares its registry with the acknowledged writes of earlier masters. */
 export class BooksCheck {
   #m: MasterContext | undefined
   /** Agents whose resources changed since the last check. */
@@ -56,7 +56,7 @@ export class BooksCheck {
     return [...(this.#m?.state.agents.values() ?? [])]
   }
 
-  /** Ids of all persistent volumes in the master's books, duplicates included. */
+  /** Ids of all persistent volumes in the master's state, duplicates included. */
   volumes(): string[] {
     return this.agents().flatMap(({ total }) =>
       total.list().flatMap(({ disk }) => disk?.persistence?.id ?? []),

@@ -68,7 +68,7 @@ export interface ClusterOptions {
   readonly answers?: Answers
   /** Time from an agent's launch of a process to the first instruction of that process. Default 0. */
   readonly launchMs?: number
-  /** Called with the books (in-memory state) of each master that starts. */
+  /** Called with the in-memory state of each master that starts. */
   readonly inspect?: StartMasterOptions['inspect']
   /** As in `WorldOptions`. */
   readonly isolate?: boolean

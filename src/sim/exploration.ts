@@ -28,7 +28,7 @@ export interface ExplorationOptions {
   /** How many of the last events a failure shows; default 300. */
   readonly transcriptLines?: number
   readonly level?: 'debug' | 'info'
-  /** Default: a few agents and one framework of each temper. */
+  /** Default: a few agents and one framework of each behaviour profile. */
   readonly scale?: Scale
 }
 
@@ -63,7 +63,7 @@ const NARROW: Partial<Limits> = {
   maxQueuedBytes: 500_000,
   maxMessagesPerSecond: 200,
 }
-/** The books are checked after every event. The master's `/state` is checked once in this many steps. */
+/** The master's state is checked after every event. The master's `/state` is checked once in this many steps. */
 const STEPS_PER_LOOK = 50
 const STEPS_PER_LOOK_AT_MANY = 500
 /** Each further group of this many agents adds one fault to every round of faults. */
@@ -298,7 +298,7 @@ class Exploration {
     }
     while (!sleepers().every(({ scheduler }) => scheduler.hasPromised)) {
       if (this.#problems.length > 0) return
-      if (clock.now() >= endMs) return this.#problem('a loan did not come back')
+      if (clock.now() >= endMs) return this.#problem('lent resources were not reclaimed')
       await this.#restOn()
     }
   }
@@ -333,7 +333,7 @@ class Exploration {
     }
     for (const { id, unreserved_resources: free, offered_resources: offered } of state.slaves) {
       if (offered.cpus === free.cpus && offered.mem === free.mem) continue
-      this.#problem(`agent ${id}: a newcomer is offered ${offered.cpus} of ${free.cpus} cpus`)
+      this.#problem(`agent ${id}: a new framework is offered ${offered.cpus} of ${free.cpus} cpus`)
     }
     for (const { address, processes } of agents) {
       if (processes.alive > 0) this.#problem(`${processes.alive} processes live on ${address}`)

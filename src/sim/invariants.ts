@@ -108,7 +108,7 @@ export function finalProblems(word: FinalWord, state: StateView, runs: TaskRuns)
     // A kill during the start of a task counts, even if the task ended before the signal.
     if ((killed || grouped || isBack) && ends.has('TASK_KILLED')) return undefined
     if (statuses.some(isByOperator)) return undefined
-    return `it ended as ${truth} in truth`
+    return `it really ended as ${truth}`
   }
 }
 

@@ -1,4 +1,4 @@
-// The memory of a framework, which survives its schedulers: its id, its tasks, and all statuses of them.
+// The persistent record of a simulated framework: its id, its tasks, and all their statuses.
 
 import type { FrameworkID } from '../messages/ids.ts'
 import { isTerminal, type TaskState, type TaskStatus } from '../messages/status.ts'

@@ -1,4 +1,4 @@
-// Checks the master's lists for `/list/…`: updated incrementally, they must equal lists that are rebuilt from the master's books.
+// Checks the master's lists for `/list/…`: updated incrementally, they must equal lists that are rebuilt from the master's state.
 
 import { runSteps } from '../base/steps.ts'
 import { KINDS, type ListKind } from '../lists/kinds.ts'
@@ -74,7 +74,7 @@ function unlike<Row extends AnyRow>(
   })
 }
 
-/** Compares with counts taken directly from the books, since the updated and the rebuilt lists could be wrong in the same way. */
+/** Compares with counts taken directly from the state, since the updated and the rebuilt lists could be wrong in the same way. */
 function miscounted({ state }: MasterContext, { tasks, agents }: LiveLists): string[] {
   const found: string[] = []
   let count = 0

@@ -1,4 +1,4 @@
-// Faults of machines: processes die or stand still, disks are slow or full, clocks are wrong, addresses change hands.
+// Faults of machines: processes die or pause, disks are slow or full, clocks are wrong, addresses change hands.
 
 import type { Address } from '../actors/pid.ts'
 import { seconds } from '../base/duration.ts'
@@ -71,7 +71,7 @@ const pause: Strike = f => {
   const { cluster, random, note } = f
   const some: Address = f.pick([MASTER, ...f.everyone()])
   const ms = random.next() ** 2 * seconds(200)
-  note(`${some} stands still for ${ms.toFixed(0)} ms`)
+  note(`${some} is paused for ${ms.toFixed(0)} ms`)
   cluster.world.pause(some)
   f.later(ms, () => {
     note(`${some} goes on`)
@@ -130,7 +130,7 @@ const fullSandboxes: Strike = ({ cluster, random, note, later, pick }) => {
 const slowCheckpoints: Strike = ({ cluster, random, note, later, pick }) => {
   const { address, checkpoints } = pick(cluster.agents)
   if (checkpoints.held) return
-  note(`agent ${address} writes nothing down for a while`)
+  note(`agent ${address} cannot checkpoint for a while`)
   let release = (): void => {}
   checkpoints.held = new Promise(resolve => (release = resolve))
   const end = (): void => {

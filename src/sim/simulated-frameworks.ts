@@ -55,7 +55,7 @@ export class SimulatedFrameworks implements Frameworks {
     return framework
   }
 
-  /** Replaces each framework that the master has removed with a new framework of the same temper. */
+  /** Replaces each framework that the master has removed with a new framework of the same profile. */
   replaceEnded(): void {
     for (const framework of [...this.#all]) {
       const { ledger, temper, scheduler, address } = framework

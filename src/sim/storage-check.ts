@@ -46,7 +46,7 @@ export class StorageCheck {
     this.#machines.set(address, check)
   }
 
-  /** Finds agents whose reservations and volumes differ from the master's books, and operations that never ended. */
+  /** Finds agents whose reservations and volumes differ from the master's state, and operations that never ended. */
   unlike(books: readonly Pick<AgentRecord, 'id' | 'pid' | 'total' | 'operations'>[]): string[] {
     return books.flatMap(({ id, operations, pid, total }) => {
       const ours = toBeStored(total)
@@ -55,7 +55,7 @@ export class StorageCheck {
         .filter(({ ended }) => !ended)
         .map(({ operation }) => `${operation.info.type} on agent ${id} never ended`)
       if (!ours.equals(theirs)) {
-        found.push(`agent ${id} has ${describe(theirs)}, and on the books ${describe(ours)}`)
+        found.push(`agent ${id} has ${describe(theirs)}, and the master has ${describe(ours)}`)
       }
       return found
     })

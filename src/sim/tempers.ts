@@ -1,4 +1,5 @@
-// Frameworks of different tempers (behaviour and settings) for explorations. Each exaggerates the behaviour of some real framework.
+// Frameworks with different behaviour profiles, for explorations. Each exaggerates the behaviour of
+// some real framework.
 
 import type { Timer } from '../actors/clock.ts'
 import type { Address } from '../actors/pid.ts'

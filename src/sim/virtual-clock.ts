@@ -1,5 +1,5 @@
-// Time that moves only when told. Every timer, delivery and disk completion of a simulated world is an event
-// here, in one order, so that the same seed gives the same run.
+// Virtual time. Every timer, delivery and disk completion of a simulated world is an event in one
+// total order, so that the same seed gives the same run.
 
 import type { Clock, Timer } from '../actors/clock.ts'
 import { Heap } from '../base/heap.ts'

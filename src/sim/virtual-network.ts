@@ -24,7 +24,7 @@ export interface NetworkOptions {
 
 /** A set of links that were cut together. */
 export interface Cut {
-  /** Mends the links, except those that another cut holds. A second call does nothing. */
+  /** Restores the links, except those that another cut holds. A second call does nothing. */
   mend(): void
 }
 
@@ -146,7 +146,7 @@ export class VirtualNetwork {
     return cut
   }
 
-  /** Mends all links. */
+  /** Restores all links. */
   heal(): void {
     this.#cut.clear()
     this.#cuts.clear()

@@ -251,7 +251,7 @@ export class World {
   }
 
   /**
-   * Finds what is left after all processes have stopped: one line for each process with living actors, links, questions or timers, and one
+   * Finds what is left after all processes have stopped: one line for each process with living actors, links, requests or timers, and one
    * for open connections. For the end of a test: `t.strictSame(world.leftovers(), [])`.
    */
   leftovers(): string[] {

@@ -64,7 +64,7 @@ export class Contender extends Actor {
   #heard(members: readonly Member[]): void {
     const [oldest] = members
     this.#o.leads(oldest)
-    if (!oldest?.isOwn) return this.#lost('an older one is there')
+    if (!oldest?.isOwn) return this.#lost('an older member exists')
     if (this.#isLeader) return
     this.#isLeader = true
     this.log.info({ node: oldest.name }, 'elected')
@@ -84,7 +84,7 @@ export class Contender extends Actor {
     this.#expiry = this.delay(Math.max(0, this.#group.heldUntilMs - this.clock.now()), () => {
       if (!this.#isLeader) return undefined
       if (this.leading) return this.#watchExpiry()
-      return this.#lost('ZooKeeper has not answered for as long as a session lasts')
+      return this.#lost('ZooKeeper has not responded within the session timeout')
     })
   }
 }

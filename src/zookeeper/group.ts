@@ -131,7 +131,7 @@ export class Group {
     this.#session?.abandon()
     this.#session = undefined
     const { context } = this.#o
-    context.log.warn({ why }, 'the session with ZooKeeper is lost; another one is opened')
+    context.log.warn({ why }, 'lost the ZooKeeper session; opening a new one')
     const left = this.#leave(why)
     context.delay(REOPEN_MS, () => this.#open())
     return left
@@ -182,9 +182,10 @@ export class Group {
     this.#silence = context.delay(this.#pauseMs, () => {
       if (session !== this.#session) return undefined
       const silentMs = context.clock.now() - (this.#answeredAtMs ?? context.clock.now())
-      if (silentMs > session.timeoutMs) return this.#lose('ZooKeeper has not answered for its time')
+      if (silentMs > session.timeoutMs)
+        return this.#lose('ZooKeeper has not responded within the session timeout')
       if (session.heard === heard) {
-        this.#complainOf('no answer from ZooKeeper; trying on')
+        this.#complainOf('no response from ZooKeeper; retrying')
         session.reconnect()
       }
       this.#watch(session)
@@ -225,7 +226,7 @@ export class Group {
     const names = await this.#list(path)
     if (this.#own !== undefined && !(isThere && names.includes(this.#own))) {
       this.#again = true
-      await this.#leave('somebody has removed its node')
+      await this.#leave('its node was removed')
       return
     }
     await this.#tell(memberNames(names))
@@ -250,7 +251,7 @@ export class Group {
     } catch (error) {
       if (!(error instanceof ZooKeeperError) || error.code !== 'NO_NODE') throw error
       if (!this.#o.entry)
-        this.#complainOf(`there is no ${path} in ZooKeeper: nobody has joined yet`)
+        this.#complainOf(`${path} does not exist in ZooKeeper: no process has joined yet`)
       // The request leaves a watch, so ZooKeeper reports when the node is created.
       if (await this.#ask(session => session.exists(path))) this.#again = true
       return []
@@ -334,14 +335,14 @@ export class Group {
     switch (error.code) {
       case 'NO_AUTH':
       case 'INVALID_ACL': {
-        const what = `ZooKeeper at ${servers} refuses these credentials for ${path}`
-        if (!entry) return this.#complainOf('ZooKeeper does not let this process read there')
+        const what = `ZooKeeper at ${servers} rejects these credentials for ${path}`
+        if (!entry) return this.#complainOf('ZooKeeper denies this process read access')
         throw new UserError('forbidden', `${what}.`, {
-          hint: 'The node, or one above it, belongs to another user: check user and password in zk://user:password@…, or take another path.',
+          hint: 'The node, or one above it, belongs to another user: check user and password in zk://user:password@…, or use another path.',
         })
       }
       case 'OTHER':
-        return this.#complainOf('ZooKeeper refuses what it is asked', { error: error.message })
+        return this.#complainOf('ZooKeeper rejected a request', { error: error.message })
       default:
         // Nothing to do: a broken connection is re-established, and the `connected` event starts a new round.
         return

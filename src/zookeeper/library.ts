@@ -77,7 +77,7 @@ class LibrarySession implements Session {
     }
     this.#client.on('connected', () => this.#state === 'open' && events.connected())
     this.#client.on('expired', () => this.#end('ZooKeeper has expired the session'))
-    this.#client.on('authenticationFailed', () => this.#end('ZooKeeper refuses the credentials'))
+    this.#client.on('authenticationFailed', () => this.#end('ZooKeeper rejected the credentials'))
     this.#client.connect()
   }
 
@@ -172,7 +172,7 @@ class LibrarySession implements Session {
     if (this.#state === 'ended') return
     const wasOpen = this.#state === 'open'
     this.#state = 'ended'
-    this.#reject('SESSION_ENDED', why ?? 'the session was given up')
+    this.#reject('SESSION_ENDED', why ?? 'the session was abandoned')
     if (why !== undefined && wasOpen) this.#events.ended(why)
   }
 

@@ -1,4 +1,4 @@
-// Where ZooKeeper is, as Mesos writes it: zk://[user:password@]host1:port1,host2:port2/path. Pure.
+// Parses ZooKeeper URLs as Mesos writes them: zk://[user:password@]host1:port1,host2:port2/path.
 
 import { type Address, parseAddress } from '../actors/pid.ts'
 import { UserError } from '../base/errors.ts'
@@ -37,7 +37,7 @@ export function parseZooKeeperUrl(text: string): ZooKeeperUrl {
 
 function parseCredentials(text: string): Credentials {
   const colon = text.indexOf(':')
-  if (colon < 1) refuse('before the @ there must be user:password')
+  if (colon < 1) refuse('expected user:password before the @')
   return { user: text.slice(0, colon), password: text.slice(colon + 1) }
 }
 
@@ -46,7 +46,7 @@ function parseServer(text: string): Address {
   const parsed = parseAddress(address)
   if (text === '' || !parsed || parsed.port < 1 || parsed.host.includes(':')) {
     // The text after the colon may be a password whose @ was forgotten.
-    refuse(`'${text.replace(/:.*/, '')}' is not a server of ZooKeeper, host:port`)
+    refuse(`'${text.replace(/:.*/, '')}' is not a ZooKeeper server address (host:port)`)
   }
   return address
 }

@@ -43,7 +43,7 @@ export function masterFromCommandLine(program: ProgramHelp): string {
   const { master } = parsed.values
   if (master !== undefined) return master
   process.stderr.write(
-    `${program.name}: trying the master at ${DEFAULT_MASTER}. Another one is given as the first argument, or by MESOS_MASTER.\n`,
+    `${program.name}: trying the master at ${DEFAULT_MASTER}. Pass another address as the first argument, or in MESOS_MASTER.\n`,
   )
   return DEFAULT_MASTER
 }

@@ -125,7 +125,7 @@ function enumForm({ numbers }: Enum): Form {
 }
 
 function readNested(from: Reader, read: Read, depth: number): unknown {
-  if (depth >= MAX_DEPTH) throw new Error(`more than ${MAX_DEPTH} messages are inside one another`)
+  if (depth >= MAX_DEPTH) throw new Error(`messages are nested more than ${MAX_DEPTH} deep`)
   const length = from.uint32()
   const end = from.pos + length
   const outerEnd = from.len

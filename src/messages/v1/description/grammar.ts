@@ -68,7 +68,7 @@ export function parseDescription(text: string): ReadonlyMap<string, Message | En
   for (const line of text.replace(/\n +(?=[^.\s])/g, ' ').split('\n')) {
     const head = HEAD.exec(line)
     if (!head) {
-      assert(line === '', `the description has a line that is none: ${line}`)
+      assert(line === '', `the description has an invalid line: ${line}`)
       continue
     }
     const [all, indent, short, fieldType = 'string', kind] = head
@@ -124,7 +124,7 @@ function parseFields(
   let next = 1
   return words.map(word => {
     const parts = FIELD.exec(word)
-    assert(parts, `the description has a field that is none: ${word}`)
+    assert(parts, `the description has an invalid field: ${word}`)
     const [, name, onlyJson, given, typeName = usual, map, fallback, mark] = parts
     const number = onlyJson ? undefined : Number(given ?? next)
     if (number !== undefined) next = number + 1
