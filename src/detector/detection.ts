@@ -19,12 +19,12 @@ import {
   MasterDetector,
 } from '../messages/detector.ts'
 import { leaderPid } from './master-node.ts'
-import { type Found, type Said, search, whyNoLeader } from './search.ts'
+import { type SearchResult, type MasterResponse, search, whyNoLeader } from './search.ts'
 
 /** Response timeout, in addition to the duration of the long poll. */
 const TIMEOUT_MS = seconds(2.5)
 /** Duration of the long poll if there is only one master: there is no other master to try, and a broken connection is noticed at once. */
-const ALONE_WAIT_MS = minutes(10)
+const SINGLE_MASTER_POLL_MS = minutes(10)
 /** The pause between two searches. It doubles each time that no master answers. */
 const FIRST_PAUSE_MS = 50
 const MAX_PAUSE_MS = seconds(2)
@@ -37,7 +37,7 @@ const ELECTION_MS = seconds(4)
 /** Most masters to remember besides those that the user named. */
 const MAX_LEARNED = 16
 /** The value of `known` that makes a master respond immediately: no master has this id. */
-const NOBODY = ''
+const NO_LEADER = ''
 
 export interface DetectionOptions {
   readonly context: Context
@@ -47,7 +47,7 @@ export interface DetectionOptions {
   readonly changed: (leader: Pid) => Promise<void> | void
 }
 
-interface Answer extends Said {
+interface DetectResponse extends MasterResponse {
   /** The id of the leader. */
   readonly id: string | undefined
 }
@@ -60,7 +60,7 @@ export class Detection {
   #known: string | undefined
   #pauseMs = FIRST_PAUSE_MS
   /** Set while no leader is found: the time of the first failed search in a row, and the answers to the last search. */
-  #lost: { readonly sinceMs: number; said: Found<Answer>['said'] } | undefined
+  #lost: { readonly sinceMs: number; said: SearchResult<DetectResponse>['responses'] } | undefined
   #searchedAtMs = 0
   #isEnded = false
 
@@ -85,8 +85,8 @@ export class Detection {
     if (!this.#lost || this.#o.context.clock.now() - this.#lost.sinceMs < ELECTION_MS)
       return undefined
     const { said } = this.#lost
-    const isHeard = said.size > 1 || [...said.values()].some(answer => answer)
-    return isHeard ? `no leading master found: ${whyNoLeader(said)}` : undefined
+    const hasResponded = said.size > 1 || [...said.values()].some(response => response)
+    return hasResponded ? `no leading master found: ${whyNoLeader(said)}` : undefined
   }
 
   get #masters(): readonly Address[] {
@@ -98,42 +98,50 @@ export class Detection {
     if (this.#isEnded) return
     const { clock, random } = this.#o.context
     this.#searchedAtMs = clock.now()
-    const { leader, said } = await search(this.#masters, master => this.#ask(master, NOBODY, 0))
-    const answered = [...said].flatMap(([master, answer]) => (answer ? [{ master, answer }] : []))
-    for (const { answer } of answered) this.#learn(answer)
-    const led = leader === undefined ? undefined : said.get(leader)
+    const { leader, responses } = await search(this.#masters, master =>
+      this.#request(master, NO_LEADER, 0),
+    )
+    const responded = [...responses].flatMap(([master, response]) =>
+      response ? [{ master, answer: response }] : [],
+    )
+    for (const { answer } of responded) this.#learn(answer)
+    const led = leader === undefined ? undefined : responses.get(leader)
     if (leader !== undefined && led) {
       this.#lost = undefined
       this.#learn({ masters: [leader] })
-      await this.#appoint(leader, led.id)
+      await this.#setLeader(leader, led.id)
     } else {
-      this.#lost ??= { sinceMs: clock.now(), said }
-      this.#lost.said = said
+      this.#lost ??= { sinceMs: clock.now(), said: responses }
+      this.#lost.said = responses
     }
-    if (answered.length === 0) return this.#searchAgain()
+    if (responded.length === 0) return this.#searchAgain()
     this.#pauseMs = FIRST_PAUSE_MS
     // Poll a random master, so that one master does not get the requests of all detectors.
-    const { master, answer } = answered[random.integer(answered.length)]!
+    const { master, answer } = responded[random.integer(responded.length)]!
     return this.#waitAt(master, answer)
   }
 
   /** Long-polls this master until its answer differs from `last`. */
-  async #waitAt(master: Address, last: Answer): Promise<void> {
+  async #waitAt(master: Address, last: DetectResponse): Promise<void> {
     const { context } = this.#o
-    const answer = await this.#ask(master, last.id, this.#isAlone ? ALONE_WAIT_MS : DETECT_LIMIT_MS)
+    const response = await this.#request(
+      master,
+      last.id,
+      this.#isAlone ? SINGLE_MASTER_POLL_MS : DETECT_LIMIT_MS,
+    )
     if (this.#isEnded) return
-    if (answer) this.#learn(answer)
+    if (response) this.#learn(response)
     const isRecent = context.clock.now() - this.#searchedAtMs < SEARCH_RETRY_MS
-    const isSame = answer !== undefined && answer.id === last.id && !this.#lost
-    const goesOn = isSame && (isRecent || this.#isAlone)
-    const next = goesOn ? () => this.#waitAt(master, answer) : () => this.#search()
+    const isSame = response !== undefined && response.id === last.id && !this.#lost
+    const continues = isSame && (isRecent || this.#isAlone)
+    const next = continues ? () => this.#waitAt(master, response) : () => this.#search()
     context.delay(FIRST_PAUSE_MS * context.random.next(), next)
   }
 
   #searchAgain(): void {
     const { context } = this.#o
-    const most = this.#isAlone ? MAX_PAUSE_ALONE_MS : MAX_PAUSE_MS
-    this.#pauseMs = Math.min(this.#pauseMs * 2, most)
+    const max = this.#isAlone ? MAX_PAUSE_ALONE_MS : MAX_PAUSE_MS
+    this.#pauseMs = Math.min(this.#pauseMs * 2, max)
     context.delay(this.#pauseMs * context.random.next(), () => this.#search())
   }
 
@@ -141,28 +149,28 @@ export class Detection {
     return this.#masters.length === 1
   }
 
-  #learn({ masters }: Pick<Said, 'masters'>): void {
+  #learn({ masters }: Pick<MasterResponse, 'masters'>): void {
     const others = this.#learned.filter(master => !masters.includes(master))
     this.#learned = [...others, ...masters].slice(-MAX_LEARNED)
   }
 
-  #appoint(leader: Address, id: string | undefined): Promise<void> | void {
+  #setLeader(leader: Address, id: string | undefined): Promise<void> | void {
     if (id === this.#known) return
     this.#known = id
     this.#o.context.log.info({ master: leader }, 'a master leads')
     return this.#o.changed(pid('master', leader))
   }
 
-  async #ask(
+  async #request(
     master: Address,
     known: string | undefined,
     wait_ms: number,
-  ): Promise<Answer | undefined> {
-    const question = { ...(known !== undefined && { known }), wait_ms }
+  ): Promise<DetectResponse | undefined> {
+    const request = { ...(known !== undefined && { known }), wait_ms }
     const limit = { timeoutMs: wait_ms + TIMEOUT_MS }
     const detector = this.#o.context.ref(MasterDetector, pid(DETECTOR_ID, master))
     try {
-      return answerOf(master, await detector.ask('detect', question, limit))
+      return toResponse(master, await detector.ask('detect', request, limit))
     } catch (error) {
       if (error instanceof AskError) return undefined
       throw error
@@ -172,16 +180,16 @@ export class Detection {
 
 const isAddress = (text: string): boolean => parseAddress(text) !== undefined
 
-function answerOf(asked: Address, { id, leader, masters = [] }: Detected): Answer {
+function toResponse(asked: Address, { id, leader, masters = [] }: Detected): DetectResponse {
   if (!leader)
     return { leads: false, leader: [], masters: masters.filter(isAddress), id: undefined }
   const named = leaderPid(leader)
-  const places = [...(named ? [addressOf(named)] : []), `${leader.hostname}:${leader.port}`]
+  const addresses = [...(named ? [addressOf(named)] : []), `${leader.hostname}:${leader.port}`]
   // Older masters do not send their own id.
-  const leads = id === undefined ? places[0] === asked : id === leader.id
+  const leads = id === undefined ? addresses[0] === asked : id === leader.id
   return {
     leads,
-    leader: places.filter(isAddress),
+    leader: addresses.filter(isAddress),
     masters: masters.filter(isAddress),
     id: leader.id,
   }

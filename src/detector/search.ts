@@ -4,7 +4,7 @@
 import type { Address } from '../actors/pid.ts'
 
 /** One master's response. */
-export interface Said {
+export interface MasterResponse {
   /** Whether the master that answers leads. */
   readonly leads: boolean
   /**
@@ -16,68 +16,70 @@ export interface Said {
   readonly masters: readonly Address[]
 }
 
-export interface Found<S extends Said> {
+export interface SearchResult<S extends MasterResponse> {
   /** Undefined if no master says that it leads. */
   readonly leader: Address | undefined
   /**
    * The responses so far, in the order of the requests; undefined for a master that does not
    * respond.
    */
-  readonly said: ReadonlyMap<Address, S | undefined>
+  readonly responses: ReadonlyMap<Address, S | undefined>
 }
 
 /** Bounds a search, even if masters name ever more masters. */
-const MAX_ASKED = 64
+const MAX_QUERIED = 64
 
 /** Searches for the leader. `ask` must resolve with undefined if there is no answer, and never reject. */
-export function search<S extends Said>(
+export function search<S extends MasterResponse>(
   from: readonly Address[],
   ask: (master: Address) => Promise<S | undefined>,
-): Promise<Found<S>> {
+): Promise<SearchResult<S>> {
   return new Promise(resolve => {
-    const said = new Map<Address, S | undefined>()
+    const responses = new Map<Address, S | undefined>()
     const open = new Set<Address>()
     const otherwise = new Map<Address, readonly Address[]>()
     const visit = (master: Address | undefined): void => {
-      if (master === undefined || said.has(master) || said.size === MAX_ASKED) return
-      said.set(master, undefined)
+      if (master === undefined || responses.has(master) || responses.size === MAX_QUERIED) return
+      responses.set(master, undefined)
       open.add(master)
-      void ask(master).then(answer => {
+      void ask(master).then(response => {
         open.delete(master)
-        said.set(master, answer)
-        if (answer?.leads) return resolve({ leader: master, said })
-        if (answer) follow(answer)
+        responses.set(master, response)
+        if (response?.leads) return resolve({ leader: master, responses })
+        if (response) follow(response)
         else visitFirst(otherwise.get(master) ?? [])
-        if (open.size === 0) resolve({ leader: undefined, said })
+        if (open.size === 0) resolve({ leader: undefined, responses })
       })
     }
     /** Asks the first of a leader's addresses that is not known to be unresponsive. */
-    const visitFirst = (places: readonly Address[]): void => {
-      const at = places.findIndex(place => open.has(place) || !said.has(place) || said.get(place))
+    const visitFirst = (addresses: readonly Address[]): void => {
+      const at = addresses.findIndex(
+        place => open.has(place) || !responses.has(place) || responses.get(place),
+      )
       if (at === -1) return
-      otherwise.set(places[at]!, places.slice(at + 1))
-      visit(places[at])
+      otherwise.set(addresses[at]!, addresses.slice(at + 1))
+      visit(addresses[at])
     }
     const follow = ({ leader, masters }: S): void => {
       visitFirst(leader)
       for (const master of masters) visit(master)
     }
     for (const master of from) visit(master)
-    if (open.size === 0) resolve({ leader: undefined, said })
+    if (open.size === 0) resolve({ leader: undefined, responses })
   })
 }
 
 /** Describes the responses of a search that has found no leader. */
-export function whyNoLeader(said: Found<Said>['said']): string {
-  const silent = [...said].flatMap(([master, answer]) => (answer ? [] : [master]))
-  const unaware = [...said].flatMap(([master, answer]) =>
-    answer?.leader.length === 0 ? [master] : [],
+export function whyNoLeader(responses: SearchResult<MasterResponse>['responses']): string {
+  const silent = [...responses].flatMap(([master, response]) => (response ? [] : [master]))
+  const unaware = [...responses].flatMap(([master, response]) =>
+    response?.leader.length === 0 ? [master] : [],
   )
-  const parts = [...said].flatMap(([master, answer]) => {
-    if (!answer?.leader.length) return []
+  const parts = [...responses].flatMap(([master, response]) => {
+    if (!response?.leader.length) return []
     // A master that is elected reads the registry before it leads.
-    if (answer.leader.includes(master)) return [`${master} is elected and still recovering`]
-    return [`${master} reports ${answer.leader[0]} as the leader`]
+    if (response.leader.includes(master)) return [`${master} is elected and still recovering`]
+    return [`${master} reports ${response.leader[0]} as the leader`]
   })
   if (unaware.length > 0) parts.push(`${listed(unaware, 'reports', 'report')} no leader`)
   if (silent.length > 0) parts.push(`${listed(silent, 'does', 'do')} not respond`)

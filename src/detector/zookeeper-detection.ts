@@ -8,7 +8,7 @@ import { Group, type Member } from '../zookeeper/group.ts'
 import type { ZooKeeperMasters } from './location.ts'
 import { leaderPid, masterInfoIn } from './master-node.ts'
 
-const COMPLAINT_MS = seconds(30)
+const WARNING_INTERVAL_MS = seconds(30)
 
 export interface ZooKeeperDetectionOptions {
   readonly context: Context
@@ -19,14 +19,14 @@ export interface ZooKeeperDetectionOptions {
 export class ZooKeeperDetection {
   readonly #o: ZooKeeperDetectionOptions
   readonly #group: Group
-  readonly #complain: ReturnType<typeof rateLimited>
+  readonly #warn: ReturnType<typeof rateLimited>
   /** The id of the last known leader. */
   #known: string | undefined
 
   constructor(options: ZooKeeperDetectionOptions) {
     const { context, masters } = options
     this.#o = options
-    this.#complain = rateLimited(() => context.clock.now(), COMPLAINT_MS)
+    this.#warn = rateLimited(() => context.clock.now(), WARNING_INTERVAL_MS)
     const { url, sessionTimeoutMs, open } = masters
     this.#group = new Group({
       context,
@@ -35,7 +35,7 @@ export class ZooKeeperDetection {
       path: url.path,
       sessionTimeoutMs,
       read: 1,
-      members: members => this.#heard(members),
+      members: members => this.#onMembers(members),
     })
   }
 
@@ -47,14 +47,14 @@ export class ZooKeeperDetection {
     this.#group.end()
   }
 
-  #heard([oldest]: readonly Member[]): Promise<void> | void {
+  #onMembers([oldest]: readonly Member[]): Promise<void> | void {
     const { context, changed } = this.#o
     // Nobody leads during an election. Agents and schedulers notice by themselves that the old leader is gone.
-    if (!oldest) return this.#complainOf('no leading master; waiting for an election')
+    if (!oldest) return this.#warnOnce('no leading master; waiting for an election')
     const info = masterInfoIn(oldest)
     const leader = info && leaderPid(info)
     if (!leader) {
-      return this.#complainOf(`failed to parse the leading master's node ${oldest.name}`)
+      return this.#warnOnce(`failed to parse the leading master's node ${oldest.name}`)
     }
     if (info.id === this.#known) return
     this.#known = info.id
@@ -62,9 +62,9 @@ export class ZooKeeperDetection {
     return changed(leader)
   }
 
-  #complainOf(what: string): void {
+  #warnOnce(what: string): void {
     const { context, masters } = this.#o
     const { path } = masters.url
-    this.#complain(repeats => context.log.warn({ path, ...repeats }, what))
+    this.#warn(repeats => context.log.warn({ path, ...repeats }, what))
   }
 }

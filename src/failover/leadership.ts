@@ -41,7 +41,7 @@ export function assertHeld(leadership: Leadership<unknown>): void {
     throw new LostLeadershipError(`another ${leadership.kind} may have become the leader`)
 }
 
-export interface ElectionTerms<L> {
+export interface ElectionOptions<L> {
   readonly kind: string
   readonly members: readonly Address[] | Members
   /** This process' description of itself, which the other processes parse with `read`. */
@@ -55,7 +55,7 @@ export interface ElectionTerms<L> {
 /** Takes part in the election among the members of a log. When leadership is lost the process ends, as in Mesos. */
 export function leadsByElection<L>(
   runtime: Runtime,
-  { kind, members, about, read, changed, able }: ElectionTerms<L>,
+  { kind, members, about, read, changed, able }: ElectionOptions<L>,
 ): Leadership<L> {
   const elected = deferred()
   let leader: L | undefined
@@ -76,7 +76,7 @@ export function leadsByElection<L>(
   return { kind, elected: elected.promise, holds: () => election.leading, leader: () => leader }
 }
 
-export interface ZooKeeperTerms<L>
+export interface ZooKeeperElectionOptions<L>
   extends Pick<ContenderOptions, 'url' | 'open' | 'sessionTimeoutMs' | 'label' | 'about'> {
   readonly kind: string
   /** Path of the nodes' parent. Default: the path of the URL. */
@@ -88,13 +88,13 @@ export interface ZooKeeperTerms<L>
 /** Takes part in an election through ZooKeeper. As in Mesos, the process with the oldest node leads; the node describes it. */
 export function leadsThroughZooKeeper<L>(
   runtime: Runtime,
-  { kind, read, changed, ...terms }: ZooKeeperTerms<L>,
+  { kind, read, changed, ...electionOptions }: ZooKeeperElectionOptions<L>,
 ): Leadership<L> {
   const elected = deferred()
   let leader: L | undefined
   const contender = new Contender({
-    path: terms.url.path,
-    ...terms,
+    path: electionOptions.url.path,
+    ...electionOptions,
     leads: oldest => {
       leader = oldest && read(oldest)
       changed(leader)

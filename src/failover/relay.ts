@@ -63,16 +63,16 @@ export class RelayActor extends Actor {
 
   protected override initialize(): void {
     for (const path of this.#o.paths)
-      this.route(path, 'Forwarded to the leader.', request => this.#pass(request), 'open')
+      this.route(path, 'Forwarded to the leader.', request => this.#forward(request), 'open')
   }
 
-  async #pass(request: HttpRequest): Promise<HttpResponse> {
+  async #forward(request: HttpRequest): Promise<HttpResponse> {
     const leader = this.#o.leader()
     // If this process is the leader, it has just been elected and is still reading its records.
     if (leader === undefined || leader === addressOf(this.self))
       return text(503, 'No leader is elected. Retry in a few seconds.\n')
     const { method, path, query, body } = request
-    const headers = this.#passedOn(request, leader)
+    const headers = this.#forwardedHeaders(request, leader)
     const own = withoutId(path, RELAY_ID)
     const search = query.toString()
     // An event stream does not fit into a message, so the client is redirected to the leader.
@@ -98,7 +98,7 @@ export class RelayActor extends Actor {
    * The headers to forward. The leader accepts only its own host names, so `host` names the leader, and `x-forwarded-host` keeps the host that the
    * client used.
    */
-  #passedOn({ headers, clientIp }: HttpRequest, leader: Address): HttpRequest['headers'] {
+  #forwardedHeaders({ headers, clientIp }: HttpRequest, leader: Address): HttpRequest['headers'] {
     const { host = '', 'x-forwarded-for': clients, 'x-forwarded-host': hosts } = headers
     const and = (before: string | undefined, last: string): string =>
       before === undefined ? last : `${before}, ${last}`

@@ -69,10 +69,15 @@ function leadershipOf(
   { log, members, zookeeper }: FailoverOptions,
 ): Leadership<Address> {
   if (!members) return leadsAlone(KIND, runtime.address)
-  const terms = { kind: KIND, about: runtime.address, changed: () => {} }
+  const electionOptions = { kind: KIND, about: runtime.address, changed: () => {} }
   if (!zookeeper) {
     const able = () => log.recovered
-    return leadsByElection<Address>(runtime, { ...terms, members, read: address => address, able })
+    return leadsByElection<Address>(runtime, {
+      ...electionOptions,
+      members,
+      read: address => address,
+      able,
+    })
   }
   const { name, ...access } = zookeeper
   const folder = `${access.url.path}/${name}`
@@ -80,7 +85,7 @@ function leadershipOf(
   followLogMembers(runtime, access, { members, quorum, kind: KIND, path: `${folder}-log` })
   const path = `${folder}-leader`
   return leadsThroughZooKeeper(runtime, {
-    ...terms,
+    ...electionOptions,
     ...access,
     path,
     label: LABEL,

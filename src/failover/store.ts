@@ -46,10 +46,10 @@ export interface Store {
 export const MAX_RECORD_BYTES = MAX_ENTRY_BYTES - 1024
 
 /** Maximum number of records in one entry while the log is compacted, so that other work is done in between. */
-const RECORDS_IN_PIECE = 200
-const BYTES_IN_PIECE = 1024 * 1024
+const RECORDS_PER_CHUNK = 200
+const BYTES_PER_CHUNK = 1024 * 1024
 /** How many positions are read at once. */
-const READ_AT_ONCE = 64
+const READ_BATCH_SIZE = 64
 /** The log is compacted only after more than this many changes since the last compaction. */
 const MIN_CHANGES = 1_000
 
@@ -95,8 +95,8 @@ export class StoreActor extends Actor {
   #log!: OwnedLog
   readonly #tables = new Map<string, Map<string, unknown>>()
   #records = 0
-  #sinceShortened = 0
-  #isShortening = false
+  #changesSinceCompaction = 0
+  #isCompacting = false
   /** The latest commit that spans entries. Later entries wait for it, so none comes in between. */
   #spanning: Promise<unknown> = Promise.resolve()
 
@@ -120,12 +120,12 @@ export class StoreActor extends Actor {
   async #open(): Promise<Change[]> {
     const { begin, end } = await this.resume(this.#log.recover())
     let incomplete: (readonly Change[])[] = []
-    for (let from = begin; from <= end; from += READ_AT_ONCE) {
-      const to = Math.min(end, from + READ_AT_ONCE - 1)
+    for (let from = begin; from <= end; from += READ_BATCH_SIZE) {
+      const to = Math.min(end, from + READ_BATCH_SIZE - 1)
       for (const bytes of await this.resume(this.#log.read(from, to))) {
         const { changes, more } = readEntry(bytes)
         incomplete.push(changes)
-        this.#sinceShortened += changes.length
+        this.#changesSinceCompaction += changes.length
         if (more) continue
         for (const part of incomplete) this.#apply(part)
         incomplete = []
@@ -172,9 +172,9 @@ export class StoreActor extends Actor {
       }
     }
     this.#apply(changes)
-    this.#sinceShortened += changes.length
+    this.#changesSinceCompaction += changes.length
     await this.resume(this.#append(encodeCommit(changes, sizes)))
-    if (this.#sinceShortened > Math.max(MIN_CHANGES, this.#records)) this.#shorten()
+    if (this.#changesSinceCompaction > Math.max(MIN_CHANGES, this.#records)) this.#compact()
     return {}
   }
 
@@ -182,10 +182,10 @@ export class StoreActor extends Actor {
     for (const change of changes) this.#records += put(this.#tables, change)
   }
 
-  #shorten(): void {
-    if (this.#isShortening) return
-    this.#isShortening = true
-    this.#sinceShortened = 0
+  #compact(): void {
+    if (this.#isCompacting) return
+    this.#isCompacting = true
+    this.#changesSinceCompaction = 0
     this.dispatch(async () => {
       const keys = [...this.#tables].flatMap(([table, records]) =>
         [...records.keys()].map(key => [table, key] as const),
@@ -194,20 +194,20 @@ export class StoreActor extends Actor {
       const first = await this.resume(this.#append([encodeEntry([])]))
       for (let at = 0; at < keys.length; ) {
         const piece: Change[] = []
-        const end = Math.min(keys.length, at + RECORDS_IN_PIECE)
+        const end = Math.min(keys.length, at + RECORDS_PER_CHUNK)
         for (let bytes = 0; at < end; at++) {
           const [table, key] = keys[at]!
           const value = this.#tables.get(table)?.get(key)
           // The record was removed meanwhile, and its removal is in the log after the mark.
           if (value === undefined) continue
           bytes += encode(value).length
-          if (piece.length > 0 && bytes > BYTES_IN_PIECE) break
+          if (piece.length > 0 && bytes > BYTES_PER_CHUNK) break
           piece.push({ table, key, value })
         }
         await this.resume(this.#append([encodeEntry(piece)]))
       }
       await this.resume(this.#log.truncate(first))
-      this.#isShortening = false
+      this.#isCompacting = false
     })
   }
 }
@@ -255,7 +255,7 @@ function encodeCommit(changes: readonly Change[], sizes: readonly number[]): Uin
   const entries: Uint8Array[] = []
   let [from, bytes] = [0, 0]
   for (const [at, size] of sizes.entries()) {
-    if (at > from && bytes + size > BYTES_IN_PIECE) {
+    if (at > from && bytes + size > BYTES_PER_CHUNK) {
       entries.push(encodeEntry(changes.slice(from, at), true))
       from = at
       bytes = 0

@@ -9,7 +9,7 @@ import type { Runtime } from '../actors/runtime/runtime.ts'
 import { UserError } from '../base/errors.ts'
 import { Members, REPLICA_ID } from '../log/log.ts'
 import { ensembleOf } from '../log/members/quorum.ts'
-import { Attendant } from '../zookeeper/attendant.ts'
+import { GroupMember } from '../zookeeper/group-member.ts'
 import type { Member, ZooKeeperAccess } from '../zookeeper/group.ts'
 
 /** Folder of the masters' replicas. It is next to the election's nodes, whose names end in numbers. */
@@ -23,12 +23,12 @@ const SESSIONS_TO_WAIT = 2
 export function nextMembers(
   known: readonly Address[],
   entered: readonly Address[],
-  most: number,
+  max: number,
 ): readonly Address[] | undefined {
   const now = [...new Set(entered)]
-  if (now.length > most) return undefined
+  if (now.length > max) return undefined
   const gone = known.filter(address => !now.includes(address))
-  return [...now, ...gone.slice(0, most - now.length)]
+  return [...now, ...gone.slice(0, max - now.length)]
 }
 
 export interface FollowedLog {
@@ -47,26 +47,29 @@ export function followLogMembers(
   { url, sessionTimeoutMs, open }: ZooKeeperAccess,
   { members, quorum, kind = 'master', path = `${url.path}/${FOLDER}` }: FollowedLog,
 ): void {
-  const most = ensembleOf(quorum)
+  const max = ensembleOf(quorum)
   let isKnown = false
   let tooMany: readonly Address[] | undefined
-  const heard = (entered: readonly Member[]): void => {
+  const onMembers = (entered: readonly Member[]): void => {
     const addresses = entered.map(addressIn).filter(address => address !== undefined)
     // Ignore the list until it contains this process' own node.
     if (!addresses.includes(runtime.address)) return
-    const next = nextMembers(members.addresses, addresses, most)
+    const next = nextMembers(members.addresses, addresses, max)
     tooMany = next ? undefined : addresses
     if (next) {
       isKnown = true
       members.change(next)
     } else {
-      runtime.log.error({ listed: addresses, quorum, most }, `more ${kind}s than the quorum allows`)
+      runtime.log.error(
+        { listed: addresses, quorum, most: max },
+        `more ${kind}s than the quorum allows`,
+      )
     }
   }
   const about = pid(REPLICA_ID, runtime.address)
   // Number of nodes to read: enough for surplus processes, and for processes that are gone but still listed.
-  const read = 4 * most + 16
-  const attendant = new Attendant({
+  const read = 4 * max + 16
+  const member = new GroupMember({
     url,
     open,
     sessionTimeoutMs,
@@ -74,13 +77,13 @@ export function followLogMembers(
     label: LABEL,
     about,
     read,
-    members: heard,
+    members: onMembers,
     graceMs: SESSIONS_TO_WAIT * sessionTimeoutMs,
     afterGrace: () => {
       if (!isKnown && tooMany) throw tooManyError(tooMany, quorum, kind)
     },
   })
-  runtime.spawn(attendant)
+  runtime.spawn(member)
 }
 
 function tooManyError(listed: readonly Address[], quorum: number, kind: string): UserError {

@@ -77,7 +77,7 @@ export type StatusUpdate = Pick<TaskStatus, 'task_id' | 'state'> &
 const BROKEN_CONNECTION_MS = seconds(2)
 
 /** How long a stopping executor waits for the agent to store its last updates. */
-const LAST_WORDS_MS = seconds(1)
+const FLUSH_TIMEOUT_MS = seconds(1)
 
 /**
  * Runs tasks of a framework on one agent. Subclass it, override `launch` and `kill`, and hand an instance to `runExecutor`.
@@ -95,7 +95,7 @@ export abstract class Executor extends Subscriber {
   /** Updates that the agent has not stored yet, by uuid, in the order in which they were made. */
   readonly #unacknowledged = new Map<string, TaskStatus>()
   /** The uuids of the updates that the last SUBSCRIBE contained. */
-  #brought: ReadonlySet<string> = new Set()
+  #sentInSubscribe: ReadonlySet<string> = new Set()
   #lostAtMs: number | undefined
   #stopping = false
   #failed = true
@@ -170,7 +170,9 @@ export abstract class Executor extends Subscriber {
   stop(): void {
     this.#stopping = true
     this.#failed = false
-    this.delay(Math.min(LAST_WORDS_MS, this.#environment.shutdownGraceMs), () => this.terminate())
+    this.delay(Math.min(FLUSH_TIMEOUT_MS, this.#environment.shutdownGraceMs), () =>
+      this.terminate(),
+    )
     this.#endIfDone()
   }
 
@@ -185,7 +187,7 @@ export abstract class Executor extends Subscriber {
   }
 
   protected override sendSubscribe(): void {
-    this.#brought = new Set(this.#unacknowledged.keys())
+    this.#sentInSubscribe = new Set(this.#unacknowledged.keys())
     this.#agent.subscribe({
       agent_id: this.#environment.agentId,
       // Names and ids are enough: the agent has the rest, and many complete TaskInfos may not fit into one message.
@@ -218,7 +220,7 @@ export abstract class Executor extends Subscriber {
       this.#lostAtMs = undefined
       // Send the updates that were made while SUBSCRIBE was waiting for its answer.
       for (const [uuid, status] of this.#unacknowledged) {
-        if (!this.#brought.has(uuid)) this.#agent.update(status)
+        if (!this.#sentInSubscribe.has(uuid)) this.#agent.update(status)
       }
       const { executor_info, framework_info, agent_info } = event.subscribed
       return this.registered(executor_info, framework_info, agent_info)

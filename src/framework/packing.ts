@@ -48,15 +48,15 @@ export function pack<R extends TaskRequest>(offers: Offers, requests: readonly R
   const rest: R[] = []
   // Free resources only shrink here, so a task at least as large as one that did not fit is skipped unchecked. Most waiting tasks are alike, so this
   // saves thousands of checks.
-  const tooMuch: Needs[] = []
+  const tooLarge: Needs[] = []
   for (const request of requests) {
-    const isTooLarge = tooMuch.some(needs => isAsLarge(request.needs, needs))
+    const isTooLarge = tooLarge.some(needs => isAsLarge(request.needs, needs))
     const task = isTooLarge ? undefined : space.place(request)
     if (task) tasks.push(task)
     else {
       rest.push(request)
-      if (!isTooLarge && !request.executor && tooMuch.length < MAX_REMEMBERED)
-        tooMuch.push(request.needs)
+      if (!isTooLarge && !request.executor && tooLarge.length < MAX_REMEMBERED)
+        tooLarge.push(request.needs)
     }
   }
   return { tasks, rest }

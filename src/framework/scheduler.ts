@@ -17,7 +17,7 @@ import {
   type Event,
   FRAMEWORK_REMOVED,
   MasterScheduler,
-  type OperationInQuestion,
+  type OperationQuery,
   SchedulerEvents,
 } from '../messages/scheduler-api.ts'
 import type { TaskStatus } from '../messages/status.ts'
@@ -52,11 +52,11 @@ type Subscribed = Extract<Event, { type: 'SUBSCRIBED' }>['subscribed']
 type WithoutId<T> = T extends unknown ? Omit<T, 'framework_id'> : never
 
 /** Delay before unanswered launches are first reconciled after a subscription. In this time agents re-register and report most tasks. */
-const FIRST_QUESTION_MS = seconds(1)
-const LONGEST_QUESTION_MS = seconds(60)
+const FIRST_RECONCILE_MS = seconds(1)
+const MAX_RECONCILE_MS = seconds(60)
 /** How long `teardown` waits for a disconnected master. */
-const LEAVING_MS = seconds(5)
-const NOT_TOLD =
+const TEARDOWN_TIMEOUT_MS = seconds(5)
+const TEARDOWN_FAILED =
   "failed to send TEARDOWN to the master: the tasks keep running for the framework's failover_timeout, counted from the master's return"
 
 /**
@@ -75,10 +75,10 @@ export abstract class Scheduler extends SchedulerCallbacks {
   #framework: FrameworkInfo
   readonly #suppressed = new SuppressedRoles(() => this.#framework.roles ?? [])
   readonly #launches = new UnansweredLaunches()
-  #question: Timer | undefined
+  #reconcileTimer: Timer | undefined
   #ended: 'teardown' | 'stop' | 'error' | undefined
   /** `teardown` was called while the master was disconnected, and waits for it. */
-  #leaving = false
+  #isTearingDown = false
 
   /** Throws a `UserError` if `master` is not the address of a master. */
   constructor(options: SchedulerOptions) {
@@ -211,7 +211,7 @@ export abstract class Scheduler extends SchedulerCallbacks {
   }
 
   /** As `reconcile`, for operations that were given an id. `operationUpdate` gets the answers. */
-  reconcileOperations(operations: readonly OperationInQuestion[] = []): void {
+  reconcileOperations(operations: readonly OperationQuery[] = []): void {
     const reconcile_operations = { operations: [...operations] }
     this.#call({ type: 'RECONCILE_OPERATIONS', reconcile_operations })
   }
@@ -250,15 +250,15 @@ export abstract class Scheduler extends SchedulerCallbacks {
    * scheduler waits for at most five seconds; after that the tasks live on for the framework's `failover_timeout`.
    */
   teardown(): void {
-    if (this.#ended || this.#leaving) return
+    if (this.#ended || this.#isTearingDown) return
     if (this.isSubscribed || !this.frameworkId) return this.#tearDown()
-    this.#leaving = true
+    this.#isTearingDown = true
     this.log.warn(
       this.frameworkId,
       'the master is disconnected; waiting for it to tear down the framework',
     )
-    this.delay(LEAVING_MS, () => {
-      this.log.error(this.frameworkId!, NOT_TOLD)
+    this.delay(TEARDOWN_TIMEOUT_MS, () => {
+      this.log.error(this.frameworkId!, TEARDOWN_FAILED)
       this.#end('error')
     })
   }
@@ -293,11 +293,11 @@ export abstract class Scheduler extends SchedulerCallbacks {
   }
 
   protected override connectionLost(wasSubscribed: boolean): void | Promise<void> {
-    if (wasSubscribed && !this.#leaving) return this.disconnected()
+    if (wasSubscribed && !this.#isTearingDown) return this.disconnected()
   }
 
   #event(event: Event, from: Pid): void | Promise<void> {
-    if (this.#ended || (this.#leaving && event.type !== 'SUBSCRIBED')) return
+    if (this.#ended || (this.#isTearingDown && event.type !== 'SUBSCRIBED')) return
     if (event.type === 'SUBSCRIBED') return this.#subscribedBy(event.subscribed, from)
     // ERROR may be the master's answer to SUBSCRIBE.
     if (!this.believes(from) && (event.type !== 'ERROR' || this.isSubscribed)) return
@@ -330,20 +330,20 @@ export abstract class Scheduler extends SchedulerCallbacks {
     const { framework_id, heartbeat_interval_seconds, master_info } = subscribed
     if (!this.confirmSubscription(from, heartbeat_interval_seconds)) return
     this.#framework = { ...this.#framework, id: framework_id }
-    if (this.#leaving) return this.#tearDown()
+    if (this.#isTearingDown) return this.#tearDown()
     this.log.info({ framework_id, master: from }, 'subscribed')
-    this.#askAbout(this.#launches.all(), FIRST_QUESTION_MS)
+    this.#reconcileLaunches(this.#launches.all(), FIRST_RECONCILE_MS)
     return this.subscribed(framework_id, master_info)
   }
 
   /** Reconciles launches without any status, again and again until each has one. `unanswered-launches.ts` says why. */
-  #askAbout(launched: readonly Launched[], waitMs: number): void {
-    this.#question?.cancel()
+  #reconcileLaunches(launched: readonly Launched[], waitMs: number): void {
+    this.#reconcileTimer?.cancel()
     if (launched.length === 0) return
-    this.#question = this.delay(waitMs, () => {
-      const silent = this.#launches.still(launched)
+    this.#reconcileTimer = this.delay(waitMs, () => {
+      const silent = this.#launches.stillPending(launched)
       if (silent.length > 0) this.reconcile(silent)
-      this.#askAbout(silent, Math.min(waitMs * 2, LONGEST_QUESTION_MS))
+      this.#reconcileLaunches(silent, Math.min(waitMs * 2, MAX_RECONCILE_MS))
     })
   }
 
@@ -360,7 +360,7 @@ export abstract class Scheduler extends SchedulerCallbacks {
   }
 
   #updated(status: TaskStatus): void | Promise<void> {
-    this.#launches.heard(status)
+    this.#launches.onStatus(status)
     const result = this.update(status)
     if (this.#explicit) return result
     if (!result) return this.acknowledge(status)

@@ -15,12 +15,12 @@ import { isList, type Masters } from '../detector/location.ts'
 const FIRST_RETRY_MS = 100
 const MAX_RETRY_MS = seconds(15)
 /** Minimum interval between SUBSCRIBE retries over an open connection, so that a busy server does not get busier. */
-const ANSWER_LIMIT_MS = 500
+const MIN_SUBSCRIBE_RETRY_MS = 500
 /** After this time without an answer the log says that the server is silent. */
 const TIMEOUT_MS = seconds(2)
 /** After this many missing heartbeats the connection counts as broken. */
 const MISSED_HEARTBEATS = 3
-const COMPLAINT_INTERVAL_MS = seconds(30)
+const WARNING_INTERVAL_MS = seconds(30)
 
 /** The base of Scheduler and Executor. Authors of frameworks subclass those two. */
 export abstract class Subscriber extends Actor {
@@ -37,16 +37,16 @@ export abstract class Subscriber extends Actor {
    */
   #state: 'disconnected' | 'subscribing' | 'subscribed' = 'disconnected'
   /** The address that the server gave as its own when it answered. Events from other senders are ignored. */
-  #answered: Pid | undefined
+  #subscribedTo: Pid | undefined
   #retry: Timer | undefined
   readonly #backoff: Backoff
   /** When the oldest unanswered SUBSCRIBE was sent. */
-  #askedAtMs: number | undefined
-  #heardAtMs = 0
+  #subscribeSentAtMs: number | undefined
+  #lastEventAtMs = 0
   #silenceLimitMs = 0
   #silence: Timer | undefined
-  #complain: ReturnType<typeof rateLimited> | undefined
-  #complainOfMasters: ReturnType<typeof rateLimited> | undefined
+  #warn: ReturnType<typeof rateLimited> | undefined
+  #warnOfMasters: ReturnType<typeof rateLimited> | undefined
   /** Whether a warning about the missing connection has been logged. */
   #isReported = false
 
@@ -89,15 +89,15 @@ export abstract class Subscriber extends Actor {
 
   /** Subclasses that override this call `super.initialize()`. */
   protected override initialize(): void | Promise<void> {
-    this.#complain = rateLimited(() => this.clock.now(), COMPLAINT_INTERVAL_MS)
-    this.#complainOfMasters = rateLimited(() => this.clock.now(), COMPLAINT_INTERVAL_MS)
+    this.#warn = rateLimited(() => this.clock.now(), WARNING_INTERVAL_MS)
+    this.#warnOfMasters = rateLimited(() => this.clock.now(), WARNING_INTERVAL_MS)
     if (this.#masters === undefined && this.#server === undefined) {
       throw new UserError('invalid_value', 'The address of the master is unknown.', {
         hint: 'A scheduler whose master is found through ZooKeeper or a file has to be run by runScheduler.',
       })
     }
     if (this.#masters) {
-      const changed = (leader: Pid) => this.#appoint(leader)
+      const changed = (leader: Pid) => this.#setServer(leader)
       this.#detector = detectorOf({ context: this.context, masters: this.#masters, changed })
       this.#detector.begin()
     }
@@ -109,15 +109,15 @@ export abstract class Subscriber extends Actor {
     this.#detector?.end()
   }
 
-  #appoint(server: Pid): Promise<void> | void {
+  #setServer(server: Pid): Promise<void> | void {
     if (server === this.#server) return
     // The master that holds this subscription may report another address than the user gave: then it is the same master. But if `#server` was
     // detected, the two are different masters: `#answered` replied while `#server` seemed to lead, and calls would go to `#server` for ever.
-    if (server === this.#answered && !this.#isFound) return
+    if (server === this.#subscribedTo && !this.#isFound) return
     if (this.#server !== undefined) this.unlink(this.#server)
     this.#server = server
     this.#isFound = true
-    this.#askedAtMs = undefined
+    this.#subscribeSentAtMs = undefined
     this.#backoff.reset()
     if (this.isSubscribed) return this.#lost('the leading master changed')
     this.#subscribe()
@@ -126,14 +126,14 @@ export abstract class Subscriber extends Actor {
   #subscribe(): void {
     if (this.#server === undefined) return
     this.#state = 'subscribing'
-    this.#askedAtMs ??= this.clock.now()
+    this.#subscribeSentAtMs ??= this.clock.now()
     this.link(this.#server)
     this.sendSubscribe()
     // If the connection is refused, `#lost` tries again sooner. This timeout counts as a failed attempt only if no answer comes.
     this.#retry?.cancel()
-    this.#retry = this.delay(Math.max(ANSWER_LIMIT_MS, this.#backoff.limitMs), () => {
+    this.#retry = this.delay(Math.max(MIN_SUBSCRIBE_RETRY_MS, this.#backoff.limitMs), () => {
       this.#backoff.nextMs(this.random)
-      if (this.clock.now() - this.#askedAtMs! >= TIMEOUT_MS) this.#report('no response yet')
+      if (this.clock.now() - this.#subscribeSentAtMs! >= TIMEOUT_MS) this.#report('no response yet')
       this.#subscribe()
     })
   }
@@ -151,8 +151,8 @@ export abstract class Subscriber extends Actor {
   #lost(reason: string): void | Promise<void> {
     const wasSubscribed = this.isSubscribed
     this.#state = 'disconnected'
-    this.#answered = undefined
-    this.#askedAtMs = undefined
+    this.#subscribedTo = undefined
+    this.#subscribeSentAtMs = undefined
     this.#silence?.cancel()
     this.#retryIn(this.#backoff.nextMs(this.random))
     this.#report(reason)
@@ -162,12 +162,12 @@ export abstract class Subscriber extends Actor {
   #report(reason: string): void {
     const trouble = this.#detector?.trouble
     if (trouble !== undefined) {
-      return this.#complainOfMasters?.(repeats => {
+      return this.#warnOfMasters?.(repeats => {
         this.#isReported = true
         this.log.warn({ ...repeats }, `${trouble}; trying again`)
       })
     }
-    this.#complain?.(repeats => {
+    this.#warn?.(repeats => {
       this.#isReported = true
       this.log.warn({ server: this.#server, reason, ...repeats }, 'not connected; trying again')
     })
@@ -177,7 +177,7 @@ export abstract class Subscriber extends Actor {
   protected confirmSubscription(from: Pid, heartbeatIntervalSeconds?: number): boolean {
     if (this.isSubscribed) {
       // A former leader answered first. The current leader gets another SUBSCRIBE.
-      if (from === this.#server && from !== this.#answered) {
+      if (from === this.#server && from !== this.#subscribedTo) {
         this.dispatch(() =>
           this.isSubscribed ? this.#lost('the leading master changed') : undefined,
         )
@@ -187,12 +187,12 @@ export abstract class Subscriber extends Actor {
     this.#retry?.cancel()
     this.#backoff.reset()
     this.#state = 'subscribed'
-    this.#answered = from
-    this.#askedAtMs = undefined
+    this.#subscribedTo = from
+    this.#subscribeSentAtMs = undefined
     // Logged as a warning, so that a user who saw "not connected" also sees the recovery.
     if (this.#isReported) this.log.warn({ server: from }, 'connected')
     this.#isReported = false
-    this.#heardAtMs = this.clock.now()
+    this.#lastEventAtMs = this.clock.now()
     if (heartbeatIntervalSeconds) {
       this.#silenceLimitMs = seconds(heartbeatIntervalSeconds) * MISSED_HEARTBEATS
       this.#checkSilenceIn(this.#silenceLimitMs)
@@ -202,8 +202,8 @@ export abstract class Subscriber extends Actor {
 
   /** Whether an event comes from the server that holds the subscription. If so, it also proves that the server lives. */
   protected believes(from: Pid): boolean {
-    if (!this.isSubscribed || from !== this.#answered) return false
-    this.#heardAtMs = this.clock.now()
+    if (!this.isSubscribed || from !== this.#subscribedTo) return false
+    this.#lastEventAtMs = this.clock.now()
     return true
   }
 
@@ -211,7 +211,7 @@ export abstract class Subscriber extends Actor {
   #checkSilenceIn(ms: number): void {
     this.#silence?.cancel()
     this.#silence = this.delay(ms, () => {
-      const leftMs = this.#heardAtMs + this.#silenceLimitMs - this.clock.now()
+      const leftMs = this.#lastEventAtMs + this.#silenceLimitMs - this.clock.now()
       if (leftMs > 0) return this.#checkSilenceIn(leftMs)
       this.unlink(this.server)
       return this.#lost('no heartbeat')

@@ -62,7 +62,7 @@ export class UnansweredLaunches {
    * Any status shows that the launch has arrived, or failed, with one exception: TASK_UNKNOWN without an agent. The master
    * sends that for a request that names no agent, for example after `kill(taskId)`.
    */
-  heard({ task_id, state, agent_id }: TaskStatus): void {
+  onStatus({ task_id, state, agent_id }: TaskStatus): void {
     if (state === 'TASK_UNKNOWN' && agent_id === undefined) return
     this.#tasks.delete(task_id.value)
   }
@@ -73,7 +73,7 @@ export class UnansweredLaunches {
   }
 
   /** The launches among `launched` that are still without a status. */
-  still(launched: readonly Launched[]): readonly Launched[] {
+  stillPending(launched: readonly Launched[]): readonly Launched[] {
     return launched.filter(task => this.#tasks.get(task.task_id.value) === task)
   }
 }

@@ -26,7 +26,7 @@ export interface ListKind<Row> {
   readonly filters: Readonly<Record<string, Filter<Row>>>
   readonly orders: Readonly<Record<string, (row: Row) => SortValue>>
   /** The default order, written as in the query: `-started` is the latest first. */
-  readonly usualOrder: string
+  readonly defaultOrder: string
 }
 
 const amounts = <Row>(of: (row: Row) => ListedAmounts) => ({
@@ -92,7 +92,7 @@ const tasks: ListKind<ListedTask> = {
     ended: row => row.ended,
     ...amounts((row: ListedTask) => row.resources),
   },
-  usualOrder: '-started',
+  defaultOrder: '-started',
 }
 
 const agents: ListKind<ListedAgent> = {
@@ -117,7 +117,7 @@ const agents: ListKind<ListedAgent> = {
     since: row => row.since,
     ...amounts((row: ListedAgent) => row.used_resources),
   },
-  usualOrder: 'hostname',
+  defaultOrder: 'hostname',
 }
 
 const frameworks: ListKind<ListedFramework> = {
@@ -142,7 +142,7 @@ const frameworks: ListKind<ListedFramework> = {
     unregistered: row => row.unregistered_time,
     ...amounts((row: ListedFramework) => row.used_resources),
   },
-  usualOrder: '-registered',
+  defaultOrder: '-registered',
 }
 
 const offers: ListKind<ListedOffer> = {
@@ -160,7 +160,7 @@ const offers: ListKind<ListedOffer> = {
     hostname: addressText,
     ...amounts((row: ListedOffer) => row.resources),
   },
-  usualOrder: 'id',
+  defaultOrder: 'id',
 }
 
 export const KINDS: { readonly [K in keyof Lists]: ListKind<Lists[K]> } = {

@@ -4,7 +4,7 @@ import { type Order, wordsOf } from '../base/listing.ts'
 import type { ListKind } from './kinds.ts'
 
 export const MAX_ROWS = 1000
-const USUAL_ROWS = 100
+const DEFAULT_ROWS = 100
 
 export interface ListQuery<Row> {
   /** The filters as text, for comparison: queries with equal texts let the same rows pass. */
@@ -25,22 +25,22 @@ export function queryOf<Row>(kind: ListKind<Row>, query: URLSearchParams): ListQ
   for (const [name, { names, known }] of Object.entries(kind.filters)) {
     const given = (query.get(name) ?? '').toLowerCase()
     // Names may contain commas, states do not.
-    const wanted = (known ? given.split(',') : [given]).filter(Boolean)
-    const stranger = known && wanted.find(one => !known.includes(one))
-    if (stranger !== undefined) {
-      return `Unknown ${name} '${stranger}'. Expecting one or more of ${known!.join(', ')}.`
+    const requested = (known ? given.split(',') : [given]).filter(Boolean)
+    const unknown = known && requested.find(one => !known.includes(one))
+    if (unknown !== undefined) {
+      return `Unknown ${name} '${unknown}'. Expecting one or more of ${known!.join(', ')}.`
     }
-    if (wanted.length === 0) continue
-    filters.push(row => wanted.some(one => names(row).includes(one)))
-    texts.push(JSON.stringify([name, wanted]))
+    if (requested.length === 0) continue
+    filters.push(row => requested.some(one => names(row).includes(one)))
+    texts.push(JSON.stringify([name, requested]))
   }
-  const sort = query.get('sort') || kind.usualOrder
+  const sort = query.get('sort') || kind.defaultOrder
   const by = sort.replace(/^-/, '')
   if (!Object.hasOwn(kind.orders, by)) {
     return `Unknown sort key '${by}'. Expecting one of ${Object.keys(kind.orders).join(', ')}, with a '-' prefix for descending order.`
   }
   const offset = wholeNumber(query, 'offset', 0)
-  const limit = wholeNumber(query, 'limit', USUAL_ROWS)
+  const limit = wholeNumber(query, 'limit', DEFAULT_ROWS)
   if (offset === undefined || limit === undefined) {
     return "Expecting non-negative integers as 'offset' and 'limit'."
   }

@@ -19,11 +19,11 @@ export const AgentHistory = protocol('agent.history', {
 })
 
 /** The end of a file. `total`: the length of the whole file. */
-const KeptEnd = message({ data: bytes, total: unsigned })
-export type KeptEnd = v.InferOutput<typeof KeptEnd>
+const FileTail = message({ data: bytes, total: unsigned })
+export type FileTail = v.InferOutput<typeof FileTail>
 
 /** How a failed task ended, and its last output. Masters keep such records on their disks. */
-export const KeptOutput = message({
+export const RetainedOutput = message({
   framework: FrameworkInfo,
   task: Task,
   hostname: optional(text),
@@ -31,18 +31,18 @@ export const KeptOutput = message({
   /** When the files were read, in seconds since the epoch. */
   time: double,
   /** Absent: there is no such file. */
-  stdout: optional(KeptEnd),
-  stderr: optional(KeptEnd),
+  stdout: optional(FileTail),
+  stderr: optional(FileTail),
 })
-export type KeptOutput = v.InferOutput<typeof KeptOutput>
+export type RetainedOutput = v.InferOutput<typeof RetainedOutput>
 
 /** The master's answer to `GET /task/output`. Times in seconds since the epoch; `data` in the encoding that was asked for. */
-export interface ShownOutput {
+export interface OutputResponse {
   readonly framework_id: string
   readonly id: string
   readonly slave_id: string
   readonly hostname?: string
   readonly time: number
-  readonly stdout?: KeptEnd
-  readonly stderr?: KeptEnd
+  readonly stdout?: FileTail
+  readonly stderr?: FileTail
 }

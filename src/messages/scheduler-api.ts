@@ -42,12 +42,12 @@ const InverseOfferAnswer = message({
 })
 
 /** An operation whose state a scheduler wants to know. */
-const OperationInQuestion = message({
+const OperationQuery = message({
   operation_id: OperationID,
   agent_id: optional(AgentID),
   resource_provider_id: optional(ResourceProviderID),
 })
-export type OperationInQuestion = v.InferOutput<typeof OperationInQuestion>
+export type OperationQuery = v.InferOutput<typeof OperationQuery>
 
 /**
  * The calls of a scheduler to the master. All but the first SUBSCRIBE have a `framework_id`.
@@ -135,7 +135,7 @@ export const Call = variant('type', [
     type: v.literal('RECONCILE_OPERATIONS'),
     framework_id,
     reconcile_operations: message({
-      operations: repeated(OperationInQuestion),
+      operations: repeated(OperationQuery),
     }),
   }),
   message({

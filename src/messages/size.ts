@@ -27,7 +27,7 @@ export const MAX_BYTES = {
 /** Says why a description is too large, as the rest of a sentence that begins with the name of the thing; undefined if it is small enough. */
 export function whyTooLarge(kind: keyof typeof MAX_BYTES, described: unknown): string | undefined {
   const bytes = encode(described).length
-  const most = MAX_BYTES[kind]
-  if (bytes <= most) return undefined
-  return `is ${bytes} bytes when encoded, and the limit is ${formatBytes(most)}`
+  const max = MAX_BYTES[kind]
+  if (bytes <= max) return undefined
+  return `is ${bytes} bytes when encoded, and the limit is ${formatBytes(max)}`
 }

@@ -13,16 +13,16 @@ export function withinSize<S extends TaskStatus>(status: S): S {
   const dataFits = Buffer.byteLength(data ?? '', 'base64') <= MAX_BYTES.statusData
   const restFits = whyTooLarge('status', rest) === undefined
   if (dataFits && restFits) return status
-  const kept = restFits ? { ...status } : essence(status)
+  const kept = restFits ? { ...status } : essentialFields(status)
   if (!dataFits) delete kept.data
-  const most = dataFits ? MAX_BYTES.status : MAX_BYTES.statusData
+  const max = dataFits ? MAX_BYTES.status : MAX_BYTES.statusData
   const what = dataFits ? 'other fields' : restFits ? 'its data' : 'data and other fields'
-  const note = `(${what} omitted: larger than ${formatBytes(most)})`
+  const note = `(${what} omitted: larger than ${formatBytes(max)})`
   return { ...kept, message: kept.message ? `${kept.message} ${note}` : note }
 }
 
 /** The fields that the cluster itself needs. */
-function essence<S extends TaskStatus>(status: S): S {
+function essentialFields<S extends TaskStatus>(status: S): S {
   const { labels: _, check_status: __, container_status: ___, limitation: ____, ...kept } = status
   const { message = '' } = status
   if (message.length > MESSAGE_CHARACTERS) kept.message = `${message.slice(0, MESSAGE_CHARACTERS)}…`

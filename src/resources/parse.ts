@@ -48,8 +48,8 @@ export function parseAgentResources(text: string, options: ParseOptions = {}): R
 }
 
 function withDefaultRole(resource: Resource, defaultRole: string): Resource {
-  const isSaid = resource.role !== undefined || (resource.reservations ?? []).length > 0
-  return isSaid || defaultRole === DEFAULT_ROLE ? resource : { ...resource, role: defaultRole }
+  const isExplicit = resource.role !== undefined || (resource.reservations ?? []).length > 0
+  return isExplicit || defaultRole === DEFAULT_ROLE ? resource : { ...resource, role: defaultRole }
 }
 
 const ResourceList = v.array(Resource)

@@ -5,16 +5,16 @@ import { SeededRandom } from '../base/random.ts'
 import { messageOf } from '../base/errors.ts'
 import { minutes, seconds } from '../base/duration.ts'
 import { Cluster, MASTER } from './cluster.ts'
-import { BooksCheck } from './books.ts'
+import { StateCheck } from './state-check.ts'
 import { ListsCheck } from './lists-check.ts'
 import { FAULT_KINDS, type FaultKind, Faults } from './faults.ts'
 import { finalProblems, heldAtRest, momentaryProblems } from './invariants.ts'
 import { promise, promiseNothing } from './sharing-operators.ts'
 import { type Framework, SimulatedFrameworks } from './simulated-frameworks.ts'
-import { Staff } from './staff.ts'
+import { SimulatedExecutors } from './simulated-executors.ts'
 import { StorageCheck } from './storage-check.ts'
 import { TaskRuns } from './task-runs.ts'
-import { type Habit, HABITS, randomTemper, type Temper } from './tempers.ts'
+import { type Habit, HABITS, randomProfile, type Profile } from './profiles.ts'
 import { Transcript } from './transcript.ts'
 
 export interface ExplorationOptions {
@@ -64,12 +64,12 @@ const NARROW: Partial<Limits> = {
   maxMessagesPerSecond: 200,
 }
 /** The master's state is checked after every event. The master's `/state` is checked once in this many steps. */
-const STEPS_PER_LOOK = 50
-const STEPS_PER_LOOK_AT_MANY = 500
+const STEPS_PER_CHECK = 50
+const STEPS_PER_CHECK_AT_SCALE = 500
 /** Each further group of this many agents adds one fault to every round of faults. */
-const AGENTS_A_STRIKE = 100
+const AGENTS_PER_FAULT = 100
 /** Mean times between two faults; a run picks one. With the shortest the cluster cannot recover in between. */
-const MEAN_STRIKE_MS = [seconds(1), seconds(4), seconds(15)]
+const MEAN_FAULT_INTERVAL_MS = [seconds(1), seconds(4), seconds(15)]
 /** Longer than an agent or a scheduler may take to come back after an election: 10 minutes by a slow clock, plus a margin. */
 const REST_MS = minutes(15)
 /** Time for all tasks to end, and for their frameworks to hear of it. */
@@ -87,14 +87,14 @@ class Exploration {
   readonly #cluster: Cluster
   readonly #transcript: Transcript
   readonly #runs = new TaskRuns(text => this.#problem(text))
-  readonly #books = new BooksCheck()
+  readonly #masterState = new StateCheck()
   readonly #lists = new ListsCheck()
   readonly #frameworks: SimulatedFrameworks
   readonly #removed = new Set<string>()
   readonly #storage = new StorageCheck(text => this.#problem(text))
   readonly #problems: string[] = []
   /** Ids of volumes that an operator or a framework has asked to destroy. */
-  readonly #doomed = new Set<string>()
+  readonly #destroyRequested = new Set<string>()
   readonly #faults: Faults
   readonly #kinds: readonly FaultKind[]
   readonly #startMs: number
@@ -108,7 +108,7 @@ class Exploration {
         this.#removed.add(id)
       }
     }
-    const staff = new Staff(() => this.#cluster.world, this.#runs)
+    const executors = new SimulatedExecutors(() => this.#cluster.world, this.#runs)
     this.#cluster = new Cluster(options.seed, {
       log: this.#transcript.logger(options.level ?? 'info'),
       masterFlags: [
@@ -118,12 +118,12 @@ class Exploration {
         ...(this.#random.next() < 0.2 ? ['--lend_unused_shares=false'] : []),
       ],
       launchMs: [0, 5, 200][this.#random.integer(3)]!,
-      program: (host, spec) => staff.program(host, spec) ?? this.#runs.program(host, spec),
+      program: (host, spec) => executors.program(host, spec) ?? this.#runs.program(host, spec),
       // In a large cluster actors of one process exchange objects directly, as they really do.
       isolate: options.scale === undefined,
       ...(this.#isNarrow() && { limits: NARROW }),
       inspect: m => {
-        this.#books.attach(m)
+        this.#masterState.attach(m)
         this.#lists.attach(m)
       },
       onProblem: text => this.#problem(text),
@@ -134,7 +134,7 @@ class Exploration {
       },
     })
     const { world } = this.#cluster
-    world.check('books', this.#books.look)
+    world.check('books', this.#masterState.look)
     this.#transcript.now = () => world.clock.now()
     this.#startMs = world.clock.now()
     // Whenever the seed chooses the kinds of faults, `storage` is among them: operators change reservations and volumes.
@@ -142,7 +142,7 @@ class Exploration {
     this.#kinds = options.kinds ?? FAULT_KINDS.filter(isChosen)
     const shared = {
       cluster: this.#cluster,
-      doomed: this.#doomed,
+      doomed: this.#destroyRequested,
       note: (text: string) => this.#transcript.note(`FAULT ${text}`),
     }
     this.#frameworks = new SimulatedFrameworks({
@@ -166,8 +166,8 @@ class Exploration {
 
   async run(): Promise<ExplorationReport> {
     try {
-      await this.#rage()
-      if (this.#problems.length === 0) await this.#rest()
+      await this.#injectFaults()
+      if (this.#problems.length === 0) await this.#recover()
     } catch (error) {
       const stack = error instanceof Error ? error.stack : undefined
       this.#problem(`the exploration itself failed: ${stack ?? messageOf(error)}`)
@@ -187,7 +187,7 @@ class Exploration {
   }
 
   #replay(): string {
-    const { seed, minutes: rage, kinds, habits, scale } = this.#o
+    const { seed, minutes, kinds, habits, scale } = this.#o
     const large =
       scale &&
       Object.entries(scale)
@@ -195,11 +195,11 @@ class Exploration {
         .join('')
     const chosen = kinds ? ` --kinds '${kinds.join(',')}'` : ''
     const some = habits ? ` --habits ${habits.join()}` : ''
-    return `npm run sim -- --seed ${seed} --minutes ${rage}${large ?? ''}${chosen}${some} --lines 100000 --debug`
+    return `npm run sim -- --seed ${seed} --minutes ${minutes}${large ?? ''}${chosen}${some} --lines 100000 --debug`
   }
 
   /** The first phase: starts the cluster and injects faults. */
-  async #rage(): Promise<void> {
+  async #injectFaults(): Promise<void> {
     const { world } = this.#cluster
     await this.#cluster.startMaster()
     void promise(this.#cluster)
@@ -208,8 +208,8 @@ class Exploration {
     // With some seeds the agents have additional disks.
     const hasDisks = new SeededRandom([this.#o.seed, 4]).next() < 0.3
     for (let i = 0; i < agents; i++) this.#storage.startAgent(this.#cluster, hasDisks)
-    for (const temper of this.#tempers()) this.#frameworks.launch(temper)
-    const strikeMs = MEAN_STRIKE_MS[this.#random.integer(MEAN_STRIKE_MS.length)]!
+    for (const profile of this.#profiles()) this.#frameworks.launch(profile)
+    const strikeMs = MEAN_FAULT_INTERVAL_MS[this.#random.integer(MEAN_FAULT_INTERVAL_MS.length)]!
     const steps = minutes(this.#o.minutes) / STEP_MS
     for (let step = 0; step < steps && this.#problems.length === 0; step++) {
       if (this.#random.next() < STEP_MS / strikeMs) {
@@ -217,19 +217,19 @@ class Exploration {
           world.clock.delay(this.#random.next() * STEP_MS, () => this.#faults.strike(at))
         }
         strike('any')
-        for (let i = AGENTS_A_STRIKE; i < agents; i += AGENTS_A_STRIKE) strike('one')
+        for (let i = AGENTS_PER_FAULT; i < agents; i += AGENTS_PER_FAULT) strike('one')
       }
       await world.advance(STEP_MS)
-      await this.#check(step % (scale ? STEPS_PER_LOOK_AT_MANY : STEPS_PER_LOOK) === 0)
+      await this.#check(step % (scale ? STEPS_PER_CHECK_AT_SCALE : STEPS_PER_CHECK) === 0)
     }
   }
 
-  #tempers(): Temper[] {
+  #profiles(): Profile[] {
     const { scale } = this.#o
-    if (!scale) return (this.#o.habits ?? HABITS).map(habit => randomTemper(this.#random, habit))
+    if (!scale) return (this.#o.habits ?? HABITS).map(habit => randomProfile(this.#random, habit))
     const { frameworks, tasks } = scale
     return Array.from({ length: frameworks }, (_, i) => ({
-      ...randomTemper(this.#random, 'batch'),
+      ...randomProfile(this.#random, 'batch'),
       // A framework must outlive its tasks to hear of their ends.
       failoverTimeoutSeconds: 3_600,
       tasks: Math.floor(((i + 1) * tasks) / frameworks) - Math.floor((i * tasks) / frameworks),
@@ -237,13 +237,13 @@ class Exploration {
   }
 
   /** The second phase: ends all faults, then all tasks, all frameworks and all processes. */
-  async #rest(): Promise<void> {
+  async #recover(): Promise<void> {
     const { world } = this.#cluster
     this.#faults.calm()
     this.#frameworks.followAll()
     const calmMs = world.clock.now()
     await this.#launchAll()
-    await this.#callLoans()
+    await this.#reclaimLent()
     for (const { abandoned, scheduler } of this.#frameworks.all) if (!abandoned) scheduler.finish()
     const endMs = Math.max(calmMs + REST_MS, world.clock.now() + LAST_MS)
     while (world.clock.now() < endMs && this.#problems.length === 0) await this.#restOn()
@@ -253,11 +253,11 @@ class Exploration {
     if (state.slaves.length !== this.#cluster.agents.length) {
       this.#problem(`${state.slaves.length} agents of ${this.#cluster.agents.length} are there`)
     }
-    const volumes = this.#books.volumes()
-    for (const text of this.#storage.unlike(this.#books.agents())) this.#problem(text)
+    const volumes = this.#masterState.volumes()
+    for (const text of this.#storage.unlike(this.#masterState.agents())) this.#problem(text)
     for (const { ledger, temper, abandoned, scheduler } of this.#frameworks.all) {
       const lost = [...ledger.volumes.kept].filter(
-        id => !volumes.includes(id) && !this.#doomed.has(id),
+        id => !volumes.includes(id) && !this.#destroyRequested.has(id),
       )
       if (lost.length > 0) this.#problem(`${ledger.name} has lost its volumes ${lost.join()}`)
       const doubled = volumes.filter(
@@ -284,7 +284,7 @@ class Exploration {
   }
 
   /** The `sleeper` frameworks claim their quota guarantee. Waits until they get it back from borrowers that would otherwise keep it. */
-  async #callLoans(): Promise<void> {
+  async #reclaimLent(): Promise<void> {
     const { clock } = this.#cluster.world
     const endMs = clock.now() + REST_MS
     const sleepers = (): Framework[] =>
@@ -355,7 +355,7 @@ class Exploration {
     if (this.#cluster.isDown(MASTER)) return
     this.#lists.follow()
     if (!look) return
-    for (const text of this.#books.lookAtAll()) this.#problem(text)
+    for (const text of this.#masterState.lookAtAll()) this.#problem(text)
     for (const text of this.#lists.look()) this.#problem(text)
     const state = await this.#cluster.stateIfLeading()
     if (state) for (const text of momentaryProblems(state)) this.#problem(text)

@@ -31,7 +31,7 @@ export interface FaultContext {
 }
 
 /** Injects one fault. Each fault ends by itself, at once or after a time. */
-export type Strike = (f: FaultContext) => void
+export type FaultInjector = (f: FaultContext) => void
 
 /** The messages that expose most bugs when they are lost, or when a fault strikes while they are in flight. */
 export const MESSAGES = [

@@ -5,15 +5,15 @@ import { seconds } from '../base/duration.ts'
 import { UserError } from '../base/errors.ts'
 import type { Random } from '../base/random.ts'
 import { type AgentHost, type Cluster, MASTER } from './cluster.ts'
-import { type FaultContext, type Frameworks, MESSAGES, type Strike } from './fault.ts'
+import { type FaultContext, type Frameworks, MESSAGES, type FaultInjector } from './fault.ts'
 import { MACHINE_FAULTS } from './machine-faults.ts'
 import type { Rule } from './message-rules.ts'
 import { NETWORK_FAULTS } from './network-faults.ts'
-import { makeWhole, OPERATOR_FAULTS, replacedByOperator } from './operator-faults.ts'
+import { restoreCluster, OPERATOR_FAULTS, replacedByOperator } from './operator-faults.ts'
 
-const STRIKES = { ...MACHINE_FAULTS, ...NETWORK_FAULTS, ...OPERATOR_FAULTS }
-export type FaultKind = keyof typeof STRIKES
-export const FAULT_KINDS = Object.keys(STRIKES) as readonly FaultKind[]
+const INJECTORS = { ...MACHINE_FAULTS, ...NETWORK_FAULTS, ...OPERATOR_FAULTS }
+export type FaultKind = keyof typeof INJECTORS
+export const FAULT_KINDS = Object.keys(INJECTORS) as readonly FaultKind[]
 
 const AT_MASTER: ReadonlySet<FaultKind> = new Set(['master crash', 'slow sync', 'full disk'])
 
@@ -86,7 +86,7 @@ export class Faults {
   hit(kind: FaultKind): void {
     if (this.#calm) return
     this.struck.set(kind, (this.struck.get(kind) ?? 0) + 1)
-    const strike: Strike = STRIKES[kind]
+    const strike: FaultInjector = INJECTORS[kind]
     strike(this.#context)
   }
 
@@ -140,10 +140,10 @@ export class Faults {
       else world.network.cutOff(agent.address)
     }
     for (const address of this.#o.frameworks.addresses) world.network.cutOff(address)
-    void makeWhole(cluster, () => this.#isOver)
+    void restoreCluster(cluster, () => this.#isOver)
   }
 
-  /** Stops the retries of `makeWhole`, which undoes the changes of operators. */
+  /** Stops the retries of `restoreCluster`, which undoes the changes of operators. */
   endMending(): void {
     this.#isOver = true
   }

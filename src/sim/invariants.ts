@@ -1,7 +1,7 @@
 // Invariants of a cluster: some must hold at every moment, others after all faults have ended.
 
 import type { StateView } from './cluster.ts'
-import { isCalledBack, type Ledger, type LedgerTask, told } from './ledger.ts'
+import { isPreempted, type Ledger, type LedgerTask, told } from './ledger.ts'
 import { isTerminal, type TaskStatus } from '../messages/status.ts'
 import type { TaskRuns } from './task-runs.ts'
 
@@ -50,7 +50,7 @@ export function heldAtRest(state: StateView): string[] {
   return found
 }
 
-export interface FinalWord {
+export interface FinalCheck {
   readonly ledger: Ledger
   readonly partitionAware: boolean
   /** The master removed the framework once, so the ends of its tasks need not be reported. */
@@ -67,7 +67,7 @@ export interface FinalWord {
  *
  * No acknowledged update is lost: if a task ended by itself while its agent process lives, its scheduler knows the true end.
  */
-export function finalProblems(word: FinalWord, state: StateView, runs: TaskRuns): string[] {
+export function finalProblems(word: FinalCheck, state: StateView, runs: TaskRuns): string[] {
   const { ledger, partitionAware, wasRemoved } = word
   const agents = new Set(state.slaves.map(({ id }) => id))
   const frameworkId = ledger.frameworkId?.value ?? ''
@@ -90,7 +90,7 @@ export function finalProblems(word: FinalWord, state: StateView, runs: TaskRuns)
     lent,
   }: LedgerTask): string | undefined {
     if (runs.of(frameworkId, id)?.over === false) return 'it still runs'
-    const isBack = statuses.some(isCalledBack)
+    const isBack = statuses.some(isPreempted)
     // A group ends with its first task.
     if (isBack && !lent && !grouped) return 'it ended for a loan that it never had'
     if (ends.size === 0) {
@@ -101,7 +101,7 @@ export function finalProblems(word: FinalWord, state: StateView, runs: TaskRuns)
     if (!partitionAware) return undefined
     if (ends.size > 1) return 'it ended in several ways'
     // Updates that were on their way may arrive after the end, followed by the end once more.
-    const news = firstTold(statuses)
+    const news = firstDeliveries(statuses)
     if (news.some(isEnd) && !isEnd(news.at(-1)!)) return 'it went on after its end'
     const truth = runs.ownEnd(frameworkId, id)
     if (truth === undefined || wasRemoved || ends.has(truth)) return undefined
@@ -122,7 +122,7 @@ const isByOperator = ({ state, reason, message = '' }: TaskStatus): boolean =>
 const isEnd = ({ state }: TaskStatus): boolean => isTerminal(state)
 
 /** The status updates that came from agents (they have a UUID), without retransmissions. */
-function firstTold(statuses: readonly TaskStatus[]): TaskStatus[] {
+function firstDeliveries(statuses: readonly TaskStatus[]): TaskStatus[] {
   const uuids = new Set<string>()
   return statuses.filter(({ uuid }) => {
     if (uuid === undefined || uuids.has(uuid)) return false

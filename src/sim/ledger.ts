@@ -2,7 +2,7 @@
 
 import type { FrameworkID } from '../messages/ids.ts'
 import { isTerminal, type TaskState, type TaskStatus } from '../messages/status.ts'
-import { Volumes } from './keeping.ts'
+import { Volumes } from './volume-framework.ts'
 
 export interface LedgerTask {
   readonly id: string
@@ -84,7 +84,7 @@ export class Ledger {
     if (
       disowned &&
       state === 'TASK_LOST' &&
-      task.statuses.every(it => it === status || isHearsay(it))
+      task.statuses.every(it => it === status || isMasterGenerated(it))
     ) {
       task.ends.clear()
     }
@@ -103,13 +103,14 @@ export class Ledger {
 }
 
 /** Whether the task was preempted, because the owner of its borrowed resources wanted them back. */
-export const isCalledBack = ({ reason }: TaskStatus): boolean =>
+export const isPreempted = ({ reason }: TaskStatus): boolean =>
   reason === 'REASON_CONTAINER_PREEMPTED'
 
 const isAnswer = ({ source, reason }: TaskStatus): boolean =>
   source === 'SOURCE_MASTER' && reason === 'REASON_RECONCILIATION'
 
-const isHearsay = (status: TaskStatus): boolean => !isTerminal(status.state) || isAnswer(status)
+const isMasterGenerated = (status: TaskStatus): boolean =>
+  !isTerminal(status.state) || isAnswer(status)
 
 /** All statuses of a task, in order. */
 export function told({ statuses }: LedgerTask): string {

@@ -3,7 +3,7 @@
 import type { Address } from '../actors/pid.ts'
 import { seconds } from '../base/duration.ts'
 import { MASTER } from './cluster.ts'
-import type { FaultContext, Strike } from './fault.ts'
+import type { FaultContext, FaultInjector } from './fault.ts'
 import type { UnsyncedFate } from './memory-storage.ts'
 
 const FATES: readonly UnsyncedFate[] = ['lost', 'torn', 'kept']
@@ -17,7 +17,7 @@ const MACHINES = [
 /** Longest time that an agent refuses launches, in seconds. Frameworks retry at once, so each second costs many tasks. */
 const MAX_REFUSING_S = 8
 
-const crashMaster: Strike = ({ cluster, random, note, later, pick }) => {
+const crashMaster: FaultInjector = ({ cluster, random, note, later, pick }) => {
   if (cluster.isDown(MASTER)) return
   const fate = pick(FATES)
   const ms = random.next() ** 3 * seconds(60)
@@ -30,7 +30,7 @@ const crashMaster: Strike = ({ cluster, random, note, later, pick }) => {
   })
 }
 
-const crashAgent: Strike = ({ cluster, random, note, later, pick }) => {
+const crashAgent: FaultInjector = ({ cluster, random, note, later, pick }) => {
   const agent = pick(cluster.agents)
   if (cluster.isDown(agent.address)) return
   const ms = random.next() ** 3 * seconds(180)
@@ -56,7 +56,7 @@ function crashScheduler(f: FaultContext, successorAfterMs: number | undefined): 
 }
 
 /** Kills two schedulers, and starts each successor at the address of the other. Or kills one, and starts its successor at its address. */
-const reuseAddress: Strike = f => {
+const reuseAddress: FaultInjector = f => {
   const { frameworks, random, note } = f
   if (frameworks.addresses.length === 0) return
   const one = f.pick(frameworks.addresses)
@@ -67,7 +67,7 @@ const reuseAddress: Strike = f => {
   if (other !== one) frameworks.crash(other, afterMs(), one)
 }
 
-const pause: Strike = f => {
+const pause: FaultInjector = f => {
   const { cluster, random, note } = f
   const some: Address = f.pick([MASTER, ...f.everyone()])
   const ms = random.next() ** 2 * seconds(200)
@@ -80,7 +80,7 @@ const pause: Strike = f => {
 }
 
 /** Gives a machine a wrong clock until `calm`, or the next such fault. The rate changes at once, the offset with the next process. */
-const wrongClock: Strike = f => {
+const wrongClock: FaultInjector = f => {
   const { cluster, random, note } = f
   const some = f.pick([MASTER, ...f.everyone()])
   const rate = 0.8 + random.next() * 0.45
@@ -90,7 +90,7 @@ const wrongClock: Strike = f => {
 }
 
 /** Somebody sets a machine's clock right, or wrong, while processes run. */
-const clockSet: Strike = f => {
+const clockSet: FaultInjector = f => {
   const { cluster, random, note } = f
   const some = f.pick([MASTER, ...f.everyone()])
   const byMs = (random.next() - 0.5) * seconds(2_000_000)
@@ -98,7 +98,7 @@ const clockSet: Strike = f => {
   cluster.world.setClock(some, byMs)
 }
 
-const slowDisk: Strike = ({ cluster, random, note, later }) => {
+const slowDisk: FaultInjector = ({ cluster, random, note, later }) => {
   cluster.disk.syncMs = 10 ** (1 + random.next() * 3.5)
   note(`a sync takes ${cluster.disk.syncMs.toFixed(0)} ms`)
   later(random.next() * seconds(60), () => {
@@ -107,7 +107,7 @@ const slowDisk: Strike = ({ cluster, random, note, later }) => {
   })
 }
 
-const fullDisk: Strike = ({ cluster, random, note, later }) => {
+const fullDisk: FaultInjector = ({ cluster, random, note, later }) => {
   note("the master's disk is full")
   cluster.disk.full = true
   later(random.next() ** 2 * seconds(60), () => {
@@ -116,7 +116,7 @@ const fullDisk: Strike = ({ cluster, random, note, later }) => {
   })
 }
 
-const fullSandboxes: Strike = ({ cluster, random, note, later, pick }) => {
+const fullSandboxes: FaultInjector = ({ cluster, random, note, later, pick }) => {
   const agent = pick(cluster.agents)
   note(`the disk of agent ${agent.address} is full`)
   const { files } = agent
@@ -127,7 +127,7 @@ const fullSandboxes: Strike = ({ cluster, random, note, later, pick }) => {
   })
 }
 
-const slowCheckpoints: Strike = ({ cluster, random, note, later, pick }) => {
+const slowCheckpoints: FaultInjector = ({ cluster, random, note, later, pick }) => {
   const { address, checkpoints } = pick(cluster.agents)
   if (checkpoints.held) return
   note(`agent ${address} cannot checkpoint for a while`)
@@ -142,7 +142,7 @@ const slowCheckpoints: Strike = ({ cluster, random, note, later, pick }) => {
   later(random.next() ** 2 * seconds(20), end)
 }
 
-const noProcesses: Strike = ({ cluster, random, note, later, pick }) => {
+const noProcesses: FaultInjector = ({ cluster, random, note, later, pick }) => {
   const agent = pick(cluster.agents)
   note(`agent ${agent.address} cannot start processes`)
   const { processes } = agent
@@ -153,7 +153,7 @@ const noProcesses: Strike = ({ cluster, random, note, later, pick }) => {
   })
 }
 
-const killTask: Strike = ({ cluster, note, pick }) => {
+const killTask: FaultInjector = ({ cluster, note, pick }) => {
   const { address, processes } = pick(cluster.agents)
   const { living } = processes
   if (living.length === 0) return
@@ -178,4 +178,4 @@ export const MACHINE_FAULTS = {
   'slow checkpoints': slowCheckpoints,
   'no processes': noProcesses,
   'task killed': killTask,
-} as const satisfies Record<string, Strike>
+} as const satisfies Record<string, FaultInjector>

@@ -2,7 +2,7 @@
 
 import { seconds } from '../base/duration.ts'
 import { MASTER } from './cluster.ts'
-import { type FaultContext, MESSAGES, REPEATABLE, type Strike } from './fault.ts'
+import { type FaultContext, MESSAGES, REPEATABLE, type FaultInjector } from './fault.ts'
 
 function partition(f: FaultContext, oneWay: boolean): void {
   const { cluster, random, note } = f
@@ -27,7 +27,7 @@ function sides({
   return random.next() < 0.5 ? [some, [MASTER]] : [[MASTER], some]
 }
 
-const clog: Strike = f => {
+const clog: FaultInjector = f => {
   const { cluster, random, note } = f
   const [from, to] = sides(f)
   const ms = random.next() ** 2 * seconds(60)
@@ -35,11 +35,11 @@ const clog: Strike = f => {
   cluster.world.network.clog(from, to, ms, { oneWay: random.next() < 0.7 })
 }
 
-const latency: Strike = ({ cluster, random, note, later }) => {
-  const most = 10 ** (1 + random.next() * 2.5)
-  note(`latency up to ${most.toFixed(0)} ms`)
+const latency: FaultInjector = ({ cluster, random, note, later }) => {
+  const max = 10 ** (1 + random.next() * 2.5)
+  note(`latency up to ${max.toFixed(0)} ms`)
   const { network } = cluster.world
-  network.latencyMs = [0.1, most]
+  network.latencyMs = [0.1, max]
   later(random.next() * seconds(20), () => {
     note('latency as before')
     network.latencyMs = [0.1, 1]
@@ -47,7 +47,7 @@ const latency: Strike = ({ cluster, random, note, later }) => {
 }
 
 /** Drops messages of one name, and then breaks their connection, since TCP loses messages only together with the connection. */
-const loseMessages: Strike = f => {
+const loseMessages: FaultInjector = f => {
   const { cluster, random, note } = f
   const some = f.pick(f.everyone())
   const name = f.pick(MESSAGES)
@@ -66,19 +66,19 @@ const loseMessages: Strike = f => {
   })
 }
 
-const cutOff: Strike = f => {
+const cutOff: FaultInjector = f => {
   const some = f.pick(f.everyone())
   f.note(`${some} loses its connections, and the others hear nothing`)
   f.cluster.world.network.cutOff(some)
 }
 
-const reset: Strike = f => {
+const reset: FaultInjector = f => {
   const some = f.pick([MASTER, ...f.everyone()])
   f.note(`connections of ${some} are reset`)
   f.cluster.world.network.reset(some)
 }
 
-const flaky: Strike = ({ cluster, random, note, later }) => {
+const flaky: FaultInjector = ({ cluster, random, note, later }) => {
   const rate = 10 ** (-3 + random.next() * 2)
   note(`one message in ${(1 / rate).toFixed(0)} breaks its connection`)
   const { network } = cluster.world
@@ -90,7 +90,7 @@ const flaky: Strike = ({ cluster, random, note, later }) => {
 }
 
 /** Repeats old messages over a later connection. */
-const duplicates: Strike = f => {
+const duplicates: FaultInjector = f => {
   const { cluster, random, note } = f
   const some = f.pick(f.everyone())
   note(`messages of ${some} will come again`)
@@ -120,4 +120,4 @@ export const NETWORK_FAULTS = {
   reset,
   'flaky network': flaky,
   duplicates,
-} as const satisfies Record<string, Strike>
+} as const satisfies Record<string, FaultInjector>

@@ -1,11 +1,11 @@
 // Operators change a working cluster: they drain agents, mark them gone, change reservations and volumes, and take machines down for
-// maintenance. They undo it later. `makeWhole` undoes the rest in the end.
+// maintenance. They undo it later. `restoreCluster` undoes the rest in the end.
 
 import { seconds } from '../base/duration.ts'
 import type { RegistrySnapshot } from '../master/registry/operations.ts'
 import type { AgentHost, Cluster, StateView } from './cluster.ts'
-import type { FaultContext, Strike } from './fault.ts'
-import { said } from './operator-requests.ts'
+import type { FaultContext, FaultInjector } from './fault.ts'
+import { leaderResponse } from './operator-requests.ts'
 import { changeQuota, otherQuotas, setQuotas } from './sharing-operators.ts'
 import { giveBack, useStorage } from './storage-operators.ts'
 
@@ -13,17 +13,17 @@ const PAUSE_MS = seconds(5)
 /** Pause before a supervisor starts an agent again. */
 const RESTART_MS = seconds(2)
 /** Reasons that a master gives when it shuts an agent down at an operator's request. */
-const WANTED = [
+const OPERATOR_REASONS = [
   'Agent has been marked gone',
   "Operator initiated 'Machine DOWN'",
   'Machine is `DOWN`',
 ]
 
 const call = (cluster: Cluster, body: object): Promise<string | undefined> =>
-  said(cluster, '/api/v1', body)
+  leaderResponse(cluster, '/api/v1', body)
 
 async function pickAgent(f: FaultContext): Promise<StateView['slaves'][number] | undefined> {
-  const text = await said(f.cluster, '/state')
+  const text = await leaderResponse(f.cluster, '/state')
   if (text === undefined) return undefined
   const { slaves } = JSON.parse(text) as StateView
   return slaves.length > 0 ? f.pick(slaves) : undefined
@@ -70,25 +70,25 @@ async function maintain(f: FaultContext): Promise<void> {
   const machine_ids = hosts.map(ip => ({ hostname: ip, ip }))
   const unavailability = { start: { nanoseconds: cluster.world.clock.now() * 1e6 } }
   note(`an operator schedules maintenance of ${hosts.join(', ')}`)
-  await said(cluster, '/maintenance/schedule', {
+  await leaderResponse(cluster, '/maintenance/schedule', {
     windows: machine_ids.length > 0 ? [{ machine_ids, unavailability }] : [],
   })
   if (machine_ids.length === 0) return
   const one = [f.pick(machine_ids)]
   later(random.next() * seconds(30), () => {
     note(`an operator takes ${one[0]!.ip} down`)
-    void said(cluster, '/machine/down', one)
+    void leaderResponse(cluster, '/machine/down', one)
   })
   later(seconds(30) + random.next() * seconds(60), () => {
     note(`an operator brings ${one[0]!.ip} up`)
-    void said(cluster, '/machine/up', one)
+    void leaderResponse(cluster, '/machine/up', one)
   })
 }
 
 const hostOf = ({ address }: AgentHost): string => address.split(':')[0]!
 
 const begun =
-  (work: (f: FaultContext) => Promise<void>): Strike =>
+  (work: (f: FaultContext) => Promise<void>): FaultInjector =>
   f =>
     void work(f)
 
@@ -99,11 +99,11 @@ export const OPERATOR_FAULTS = {
   storage: begun(f => useStorage(f)),
   'give back': begun(giveBack),
   quota: begun(changeQuota),
-} as const satisfies Record<string, Strike>
+} as const satisfies Record<string, FaultInjector>
 
 /** Whether an operator caused an agent's shutdown. If so, starts another agent in its place. */
 export function replacedByOperator(cluster: Cluster, host: AgentHost, reason: string): boolean {
-  if (!WANTED.includes(reason)) return false
+  if (!OPERATOR_REASONS.includes(reason)) return false
   const { clock } = cluster.world
   const { runtime } = host
   clock.delay(RESTART_MS, () => {
@@ -123,17 +123,17 @@ const LATE_MS = seconds(60)
  * Puts all agents back into service, cancels all maintenance, and restores the standard quota (`PROMISED`). Repeats until that is done, or
  * until `isOver`: a lost agent that was to be drained stays out of service for good.
  */
-export async function makeWhole(
+export async function restoreCluster(
   cluster: Cluster,
   isOver: () => boolean,
   untilMs = cluster.world.clock.now() + LATE_MS,
 ): Promise<void> {
   const { clock } = cluster.world
   const again = (): void =>
-    void clock.delay(PAUSE_MS, () => void makeWhole(cluster, isOver, untilMs))
+    void clock.delay(PAUSE_MS, () => void restoreCluster(cluster, isOver, untilMs))
   // The request is also retried if the master does not answer at all.
   const found = await Promise.race([
-    said(cluster, '/registrar(1)/registry'),
+    leaderResponse(cluster, '/registrar(1)/registry'),
     new Promise<undefined>(resolve => {
       clock.delay(PAUSE_MS, () => resolve(undefined))
     }),
@@ -151,7 +151,7 @@ export async function makeWhole(
     void call(cluster, { type: 'REACTIVATE_AGENT', reactivate_agent: { agent_id } })
   }
   if (quotas.length > 0) void setQuotas(cluster, quotas)
-  if (down.length > 0) void said(cluster, '/machine/up', down)
-  else if (schedule) void said(cluster, '/maintenance/schedule', { windows: [] })
+  if (down.length > 0) void leaderResponse(cluster, '/machine/up', down)
+  else if (schedule) void leaderResponse(cluster, '/maintenance/schedule', { windows: [] })
   again()
 }

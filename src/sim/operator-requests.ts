@@ -4,7 +4,7 @@ import type { HttpResponse } from '../actors/http.ts'
 import { type Cluster, MASTER } from './cluster.ts'
 
 /** The status of an answer, and its text. Without a master the status is 0. The answer may never come. */
-export async function sent(
+export async function sendRequest(
   cluster: Cluster,
   path: string,
   body?: object,
@@ -15,11 +15,11 @@ export async function sent(
 }
 
 /** The answer of the leading master. Undefined if no master leads, or if the master refuses. The answer may never come. */
-export async function said(
+export async function leaderResponse(
   cluster: Cluster,
   path: string,
   body?: object,
 ): Promise<string | undefined> {
-  const { status, text } = await sent(cluster, path, body)
+  const { status, text } = await sendRequest(cluster, path, body)
   return status === 200 ? text : undefined
 }

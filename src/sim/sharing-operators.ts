@@ -5,7 +5,7 @@ import type { RegistrySnapshot } from '../master/registry/operations.ts'
 import type { QuotaConfig } from '../messages/quota.ts'
 import type { Cluster } from './cluster.ts'
 import type { FaultContext } from './fault.ts'
-import { said } from './operator-requests.ts'
+import { leaderResponse } from './operator-requests.ts'
 
 /** The standard quota: this role has this guarantee in every exploration. */
 export const PROMISED = { role: 'sleepy', cpus: 2, mem: 256 } as const
@@ -57,4 +57,7 @@ export const setQuotas = (
   cluster: Cluster,
   quota_configs: readonly QuotaConfig[],
 ): Promise<string | undefined> =>
-  said(cluster, '/api/v1', { type: 'UPDATE_QUOTA', update_quota: { force: true, quota_configs } })
+  leaderResponse(cluster, '/api/v1', {
+    type: 'UPDATE_QUOTA',
+    update_quota: { force: true, quota_configs },
+  })

@@ -70,7 +70,7 @@ export class SimulatedCluster {
   readonly #cluster: Cluster
   readonly #startMs: number
   /** State of the master that was started last. */
-  #books: MasterContext | undefined
+  #masterState: MasterContext | undefined
   readonly #schedulers: string[] = []
   #executors = 0
   #isStopping = false
@@ -84,7 +84,7 @@ export class SimulatedCluster {
     const cluster = new Cluster(seed, {
       log: this.#listening(log, ''),
       ...(masterFlags && { masterFlags }),
-      inspect: books => (this.#books = books),
+      inspect: agents => (this.#masterState = agents),
       program: (_, spec) => this.#program(options, spec),
     })
     this.#cluster = cluster
@@ -112,7 +112,7 @@ export class SimulatedCluster {
 
   /** All tasks that the master knows, those that have ended included, in the form of the v1 API. */
   get tasks(): readonly Task[] {
-    const { frameworks = new Map(), completedFrameworks = [] } = this.#books?.state ?? {}
+    const { frameworks = new Map(), completedFrameworks = [] } = this.#masterState?.state ?? {}
     return [...completedFrameworks, ...frameworks.values()].flatMap(
       ({ completedTasks, unreachableTasks, tasks }) => [
         ...completedTasks,

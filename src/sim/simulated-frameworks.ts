@@ -4,12 +4,12 @@ import type { Address } from '../actors/pid.ts'
 import type { Cluster } from './cluster.ts'
 import type { Frameworks } from './fault.ts'
 import { Ledger } from './ledger.ts'
-import { type Temper, TemperedScheduler } from './tempers.ts'
+import { type Profile, ProfileScheduler } from './profiles.ts'
 
 export interface Framework {
-  readonly temper: Temper
+  readonly temper: Profile
   readonly ledger: Ledger
-  scheduler: TemperedScheduler
+  scheduler: ProfileScheduler
   /** Address of the scheduler. Undefined if no scheduler runs. */
   address: Address | undefined
   /** The framework's last scheduler crashed, and gets no successor. */
@@ -43,14 +43,14 @@ export class SimulatedFrameworks implements Frameworks {
     return this.#all.flatMap(({ address }) => address ?? [])
   }
 
-  launch(temper: Temper): Framework {
+  launch(profile: Profile): Framework {
     const { cluster, problem, doomed } = this.#o
-    const name = `${temper.habit}${this.#ledgers++}`
-    const ledger = new Ledger(name, temper.partitionAware ? problem : undefined, doomed)
-    const address = cluster.schedulerAddress(temper.http !== undefined)
-    const scheduler = new TemperedScheduler(temper, ledger, address)
-    const framework: Framework = { temper, ledger, scheduler, address, abandoned: false }
-    cluster.run(scheduler, address, temper.http)
+    const name = `${profile.habit}${this.#ledgers++}`
+    const ledger = new Ledger(name, profile.partitionAware ? problem : undefined, doomed)
+    const address = cluster.schedulerAddress(profile.http !== undefined)
+    const scheduler = new ProfileScheduler(profile, ledger, address)
+    const framework: Framework = { temper: profile, ledger, scheduler, address, abandoned: false }
+    cluster.run(scheduler, address, profile.http)
     this.#all.push(framework)
     return framework
   }
@@ -97,7 +97,7 @@ export class SimulatedFrameworks implements Frameworks {
     // A gateway needs an address at which a process can listen.
     const fits = at !== undefined && !(temper.http && at.endsWith(':0'))
     const address = fits ? at : cluster.schedulerAddress(temper.http !== undefined)
-    framework.scheduler = new TemperedScheduler(temper, ledger, address)
+    framework.scheduler = new ProfileScheduler(temper, ledger, address)
     framework.address = address
     cluster.run(framework.scheduler, address, temper.http)
     note(`${address} follows as ${ledger.name}`)

@@ -47,8 +47,8 @@ export class StorageCheck {
   }
 
   /** Finds agents whose reservations and volumes differ from the master's state, and operations that never ended. */
-  unlike(books: readonly Pick<AgentRecord, 'id' | 'pid' | 'total' | 'operations'>[]): string[] {
-    return books.flatMap(({ id, operations, pid, total }) => {
+  unlike(agents: readonly Pick<AgentRecord, 'id' | 'pid' | 'total' | 'operations'>[]): string[] {
+    return agents.flatMap(({ id, operations, pid, total }) => {
       const ours = toBeStored(total)
       const theirs = this.#machines.get(pid.slice(pid.indexOf('@') + 1))?.resources ?? ours
       const found = [...operations.values()]

@@ -8,7 +8,7 @@ import { reservationsOf, toRefinement } from '../resources/reservations.ts'
 import { Resources } from '../resources/resources.ts'
 import { isStrictSubrole } from '../resources/roles.ts'
 import type { FaultContext } from './fault.ts'
-import { said, sent } from './operator-requests.ts'
+import { leaderResponse, sendRequest } from './operator-requests.ts'
 
 /** Roles that operators reserve for. The `keeper` frameworks use the first three. */
 const ROLES = ['a', 'b', 'a/c', 'c'] as const
@@ -26,7 +26,7 @@ interface AgentEntry {
 /** An operator applies one operation on one agent, and a moment later the next one, `left` times in all. */
 export async function useStorage(f: FaultContext, left = 1 + f.random.integer(MAX_OPERATIONS)) {
   const { cluster, random, note, later, pick, doomed } = f
-  const text = await said(cluster, '/api/v1', { type: 'GET_AGENTS' })
+  const text = await leaderResponse(cluster, '/api/v1', { type: 'GET_AGENTS' })
   if (text === undefined) return
   const { get_agents } = JSON.parse(text) as { get_agents: { agents?: readonly AgentEntry[] } }
   const { agents = [] } = get_agents
@@ -39,7 +39,11 @@ export async function useStorage(f: FaultContext, left = 1 + f.random.integer(MA
   if (operation) {
     // Noted before the request: the volume may be destroyed even if the answer is lost.
     for (const { disk } of destroyed(operation)) doomed.add(disk!.persistence!.id)
-    const { status, text: why } = await sent(cluster, '/api/v1', callFor(agent_info.id, operation))
+    const { status, text: why } = await sendRequest(
+      cluster,
+      '/api/v1',
+      callFor(agent_info.id, operation),
+    )
     const outcome = status === 202 ? 'done' : `${status} ${why}`
     note(`an operator asks for ${operation.type} on ${agent_info.id.value}: ${outcome}`)
   }
@@ -49,7 +53,7 @@ export async function useStorage(f: FaultContext, left = 1 + f.random.integer(MA
 /** Operators give back what they have reserved for themselves, also on agents that are away. */
 export async function giveBack({ cluster, note }: FaultContext): Promise<void> {
   note(`an operator gives back what role ${OWN_ROLE} has`)
-  await sent(cluster, '/give-back', new URLSearchParams({ role: OWN_ROLE }))
+  await sendRequest(cluster, '/give-back', new URLSearchParams({ role: OWN_ROLE }))
 }
 
 const destroyed = (operation: OfferOperation): readonly Resource[] =>

@@ -192,17 +192,17 @@ export class VirtualClock implements Clock {
   #nowMs: number
   #sequence = 0
   #served = 0
-  readonly #mostAtOnce: number
+  readonly #maxEventsPerInstant: number
   /** Events served since time moved last. */
-  #atOnce = 0
+  #eventsThisInstant = 0
   readonly #events = new Heap<Event>((a, b) => a.atMs - b.atMs || a.sequence - b.sequence)
   /** Called after each event and its immediate consequences. */
   afterStep: (() => void) | undefined
 
-  /** `mostAtOnce`: limit on the events at one instant. More events mean a livelock, in which time would never move on. */
-  constructor(startMs = Date.UTC(2026, 0, 1), mostAtOnce = 100_000) {
+  /** `maxEventsPerInstant`: limit on the events at one instant. More events mean a livelock, in which time would never move on. */
+  constructor(startMs = Date.UTC(2026, 0, 1), maxEventsPerInstant = 100_000) {
     this.#nowMs = startMs
-    this.#mostAtOnce = mostAtOnce
+    this.#maxEventsPerInstant = maxEventsPerInstant
   }
 
   now(): number {
@@ -261,9 +261,11 @@ export class VirtualClock implements Clock {
       this.#events.pop()
       if (next.atMs > this.#nowMs) {
         this.#nowMs = next.atMs
-        this.#atOnce = 0
-      } else if (++this.#atOnce > this.#mostAtOnce) {
-        throw new Error(`time stands still: ${this.#mostAtOnce} events happened at one moment`)
+        this.#eventsThisInstant = 0
+      } else if (++this.#eventsThisInstant > this.#maxEventsPerInstant) {
+        throw new Error(
+          `time stands still: ${this.#maxEventsPerInstant} events happened at one moment`,
+        )
       }
       next.fire()
       // Continuations of the event have to run before time moves on.

@@ -51,7 +51,7 @@ interface Directory {
 }
 
 /** A flipped bit. */
-export interface Scar {
+export interface Corruption {
   readonly path: string
   readonly at: number
   /** Whether the damaged file still exists. */
@@ -122,7 +122,7 @@ export class VirtualDisk {
   flip(
     which: RegExp,
     spared: (path: string, bytes: Uint8Array) => readonly [number, number] = () => [0, 0],
-  ): Scar | undefined {
+  ): Corruption | undefined {
     const files: { directory: Directory; name: string; path: string; inode: Inode }[] = []
     for (const [at, directory] of this.#directories) {
       for (const [name, inode] of directory.synced) {

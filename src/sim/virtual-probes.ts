@@ -7,7 +7,7 @@ import type { Probed, Probes } from '../agent/executors/checks/probes.ts'
 export type Answers = (probe: Probe, task: Probed) => ProbeResult | undefined | 'never'
 
 /** Passes every check. */
-export const WELL: Answers = ({ type }) => {
+export const HEALTHY: Answers = ({ type }) => {
   switch (type) {
     case 'COMMAND':
       return { type, exitCode: 0 }
@@ -25,7 +25,7 @@ export class VirtualProbes implements Probes {
   /** Number of checks that wait for an answer. */
   pending = 0
 
-  constructor(answers: Answers = WELL) {
+  constructor(answers: Answers = HEALTHY) {
     this.answers = answers
   }
 

@@ -50,7 +50,7 @@ export class Contender extends Actor {
       sessionTimeoutMs,
       entry: { label, data: new TextEncoder().encode(about) },
       read: 1,
-      members: members => this.#heard(members),
+      members: members => this.#onMembers(members),
       lost: why => this.#lost(why),
     })
     this.#group.begin()
@@ -61,7 +61,7 @@ export class Contender extends Actor {
     this.#group.end()
   }
 
-  #heard(members: readonly Member[]): void {
+  #onMembers(members: readonly Member[]): void {
     const [oldest] = members
     this.#o.leads(oldest)
     if (!oldest?.isOwn) return this.#lost('an older member exists')

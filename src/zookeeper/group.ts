@@ -21,11 +21,11 @@ import { type OpenSession, type Session, ZooKeeperError } from './session.ts'
 import type { ZooKeeperUrl } from './url.ts'
 
 /** Minimum number of rounds within a session's timeout. A member polls more often, so that it can rely on its session for longer. */
-const QUESTIONS = { member: 8, follower: 4 }
+const ROUNDS_PER_TIMEOUT = { member: 8, follower: 4 }
 /** The fraction of the timeout for which a confirmed session certainly lives: three quarters, minus a margin for slow answers. */
 const RELIABLE_PART = 0.7
 const REOPEN_MS = 100
-const COMPLAINT_MS = seconds(30)
+const WARNING_INTERVAL_MS = seconds(30)
 /** Maximum size of a member's data. Larger data is ignored. */
 const MAX_BYTES = 64 * 1024
 
@@ -64,10 +64,10 @@ export interface GroupOptions extends ZooKeeperAccess {
 
 export class Group {
   readonly #o: GroupOptions
-  readonly #complain: ReturnType<typeof rateLimited>
+  readonly #warn: ReturnType<typeof rateLimited>
   #session: Session | undefined
   /** When the last answered request was sent. */
-  #answeredAtMs: number | undefined
+  #respondedAtMs: number | undefined
   /** When the last successful `confirm` of this process' node was sent. */
   #confirmedAtMs: number | undefined
   /** The name of this process' node. */
@@ -82,7 +82,7 @@ export class Group {
 
   constructor(options: GroupOptions) {
     this.#o = options
-    this.#complain = rateLimited(() => options.context.clock.now(), COMPLAINT_MS)
+    this.#warn = rateLimited(() => options.context.clock.now(), WARNING_INTERVAL_MS)
   }
 
   /** The time, by this process' clock, until which its node certainly exists. 0 if it has none. */
@@ -109,21 +109,21 @@ export class Group {
   #open(): void {
     if (this.#isEnded) return
     const { context, open, url, sessionTimeoutMs } = this.#o
-    this.#answeredAtMs = undefined
+    this.#respondedAtMs = undefined
     this.#confirmedAtMs = undefined
     const current = (run: () => unknown) => () => (session === this.#session ? run() : undefined)
     const session: Session = open(
       { servers: url.servers, credentials: url.credentials, timeoutMs: sessionTimeoutMs },
       {
-        connected: context.defer(current(() => this.#look())),
-        changed: context.defer(current(() => this.#look())),
+        connected: context.defer(current(() => this.#poll())),
+        changed: context.defer(current(() => this.#poll())),
         ended: context.defer((why: string) =>
           session === this.#session ? this.#lose(why) : undefined,
         ),
       },
     )
     this.#session = session
-    context.dispatch(() => this.#look())
+    context.dispatch(() => this.#poll())
   }
 
   /** Called when the session is lost for good. */
@@ -144,14 +144,14 @@ export class Group {
   }
 
   /** Sends a request. It rejects if its session ends before the answer. */
-  async #ask<T>(question: (session: Session) => Promise<T>): Promise<T> {
+  async #request<T>(request: (session: Session) => Promise<T>): Promise<T> {
     const session = this.#session
     if (!session) throw new ZooKeeperError('SESSION_ENDED', 'there is no session')
     const { context } = this.#o
     const askedAtMs = context.clock.now()
     this.#watch(session)
     try {
-      const answer = await context.resume(question(session))
+      const answer = await context.resume(request(session))
       this.#answered(session, askedAtMs)
       return answer
     } catch (error) {
@@ -166,12 +166,12 @@ export class Group {
     if (session !== this.#session) {
       throw new ZooKeeperError('SESSION_ENDED', 'the answer came after the session')
     }
-    this.#answeredAtMs = askedAtMs
+    this.#respondedAtMs = askedAtMs
   }
 
   get #pauseMs(): number {
-    const questions = this.#o.entry ? QUESTIONS.member : QUESTIONS.follower
-    return (this.#session?.timeoutMs ?? this.#o.sessionTimeoutMs) / questions
+    const rounds = this.#o.entry ? ROUNDS_PER_TIMEOUT.member : ROUNDS_PER_TIMEOUT.follower
+    return (this.#session?.timeoutMs ?? this.#o.sessionTimeoutMs) / rounds
   }
 
   /** While a request waits for its answer, reconnects if ZooKeeper is silent, and gives up the session after its timeout. */
@@ -181,11 +181,11 @@ export class Group {
     this.#silence?.cancel()
     this.#silence = context.delay(this.#pauseMs, () => {
       if (session !== this.#session) return undefined
-      const silentMs = context.clock.now() - (this.#answeredAtMs ?? context.clock.now())
+      const silentMs = context.clock.now() - (this.#respondedAtMs ?? context.clock.now())
       if (silentMs > session.timeoutMs)
         return this.#lose('ZooKeeper has not responded within the session timeout')
       if (session.heard === heard) {
-        this.#complainOf('no response from ZooKeeper; retrying')
+        this.#warnOnce('no response from ZooKeeper; retrying')
         session.reconnect()
       }
       this.#watch(session)
@@ -193,15 +193,15 @@ export class Group {
     })
   }
 
-  #complainOf(what: string, fields: Readonly<Record<string, unknown>> = {}): void {
+  #warnOnce(what: string, fields: Readonly<Record<string, unknown>> = {}): void {
     const { servers } = this.#o.url
     const { path, context } = this.#o
-    this.#complain(repeats => context.log.warn({ servers, path, ...fields, ...repeats }, what))
+    this.#warn(repeats => context.log.warn({ servers, path, ...fields, ...repeats }, what))
   }
 
   // The group
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     this.#again = this.#busy
     if (this.#busy || this.#isEnded) return
     this.#busy = true
@@ -215,28 +215,28 @@ export class Group {
       this.#busy = false
     }
     if (this.#isEnded) return
-    if (this.#again) return this.#look()
-    this.#next = this.#o.context.delay(this.#pauseMs, () => this.#look())
+    if (this.#again) return this.#poll()
+    this.#next = this.#o.context.delay(this.#pauseMs, () => this.#poll())
   }
 
   async #round(): Promise<void> {
     const { entry, path } = this.#o
     if (entry && this.#own === undefined) this.#own = await this.#join(entry)
-    const isThere = this.#own === undefined || (await this.#confirm(`${path}/${this.#own}`))
+    const exists = this.#own === undefined || (await this.#confirm(`${path}/${this.#own}`))
     const names = await this.#list(path)
-    if (this.#own !== undefined && !(isThere && names.includes(this.#own))) {
+    if (this.#own !== undefined && !(exists && names.includes(this.#own))) {
       this.#again = true
       await this.#leave('its node was removed')
       return
     }
-    await this.#tell(memberNames(names))
+    await this.#notify(memberNames(names))
   }
 
   /** Whether the node exists. */
   async #confirm(path: string): Promise<boolean> {
     const askedAtMs = this.#o.context.clock.now()
     try {
-      await this.#ask(session => session.confirm(path))
+      await this.#request(session => session.confirm(path))
     } catch (error) {
       if (!(error instanceof ZooKeeperError) || error.code !== 'NO_NODE') throw error
       return false
@@ -247,18 +247,18 @@ export class Group {
 
   async #list(path: string): Promise<readonly string[]> {
     try {
-      return await this.#ask(session => session.children(path))
+      return await this.#request(session => session.children(path))
     } catch (error) {
       if (!(error instanceof ZooKeeperError) || error.code !== 'NO_NODE') throw error
       if (!this.#o.entry)
-        this.#complainOf(`${path} does not exist in ZooKeeper: no process has joined yet`)
+        this.#warnOnce(`${path} does not exist in ZooKeeper: no process has joined yet`)
       // The request leaves a watch, so ZooKeeper reports when the node is created.
-      if (await this.#ask(session => session.exists(path))) this.#again = true
+      if (await this.#request(session => session.exists(path))) this.#again = true
       return []
     }
   }
 
-  async #tell(names: readonly MemberName[]): Promise<void> {
+  async #notify(names: readonly MemberName[]): Promise<void> {
     const there = new Set(names.map(({ name }) => name))
     for (const name of this.#read.keys()) if (!there.has(name)) this.#read.delete(name)
     for (const { name } of names.slice(0, this.#o.read)) {
@@ -277,7 +277,7 @@ export class Group {
 
   async #readMember(name: string): Promise<void> {
     try {
-      const { data } = await this.#ask(session => session.read(`${this.#o.path}/${name}`))
+      const { data } = await this.#request(session => session.read(`${this.#o.path}/${name}`))
       this.#read.set(name, data.length <= MAX_BYTES ? data : undefined)
     } catch (error) {
       // The node was removed in the meantime, so the list is out of date.
@@ -296,7 +296,7 @@ export class Group {
     // An earlier try may have succeeded, and only its answer was lost. Then the node exists.
     const found = await this.#findOwn(entry)
     if (found !== undefined) return found
-    const created = await this.#ask(session =>
+    const created = await this.#request(session =>
       session.create(`${path}/${entry.label}_`, entry.data, 'ephemeral sequential'),
     )
     return created.slice(path.length + 1)
@@ -304,19 +304,19 @@ export class Group {
 
   async #makeNode(path: string): Promise<void> {
     // Checked first, since a process without the right to create the path can use an existing one.
-    if (await this.#ask(session => session.exists(path))) return
+    if (await this.#request(session => session.exists(path))) return
     try {
-      await this.#ask(session => session.create(path, new Uint8Array(), 'persistent'))
+      await this.#request(session => session.create(path, new Uint8Array(), 'persistent'))
     } catch (error) {
       if (!(error instanceof ZooKeeperError) || error.code !== 'NODE_EXISTS') throw error
     }
   }
 
   async #findOwn(entry: Entry): Promise<string | undefined> {
-    const names = await this.#ask(session => session.children(this.#o.path))
+    const names = await this.#request(session => session.children(this.#o.path))
     for (const { name, label } of memberNames(names)) {
       if (label !== entry.label) continue
-      const owner = await this.#ask(session => session.read(`${this.#o.path}/${name}`)).then(
+      const owner = await this.#request(session => session.read(`${this.#o.path}/${name}`)).then(
         node => node.owner,
         (error: unknown) => {
           if (error instanceof ZooKeeperError && error.code === 'NO_NODE') return undefined
@@ -336,13 +336,13 @@ export class Group {
       case 'NO_AUTH':
       case 'INVALID_ACL': {
         const what = `ZooKeeper at ${servers} rejects these credentials for ${path}`
-        if (!entry) return this.#complainOf('ZooKeeper denies this process read access')
+        if (!entry) return this.#warnOnce('ZooKeeper denies this process read access')
         throw new UserError('forbidden', `${what}.`, {
           hint: 'The node, or one above it, belongs to another user: check user and password in zk://user:password@…, or use another path.',
         })
       }
       case 'OTHER':
-        return this.#complainOf('ZooKeeper rejected a request', { error: error.message })
+        return this.#warnOnce('ZooKeeper rejected a request', { error: error.message })
       default:
         // Nothing to do: a broken connection is re-established, and the `connected` event starts a new round.
         return

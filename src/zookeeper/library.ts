@@ -56,7 +56,7 @@ class LibrarySession implements Session {
   readonly #events: SessionEvents
   readonly #acl: zookeeper.ACL[]
   /** Requests without an answer. */
-  readonly #asked = new Set<(error: ZooKeeperError) => void>()
+  readonly #pending = new Set<(error: ZooKeeperError) => void>()
   #state: 'open' | 'closing' | 'ended' = 'open'
   heard = 0
 
@@ -90,13 +90,13 @@ class LibrarySession implements Session {
   }
 
   exists(path: string): Promise<boolean> {
-    return this.#ask(done =>
+    return this.#request(done =>
       this.#client.exists(path, this.#changed, (error, stat) => done(error, Boolean(stat))),
     )
   }
 
   children(path: string): Promise<readonly string[]> {
-    return this.#ask(done =>
+    return this.#request(done =>
       this.#client.getChildren(path, this.#changed, (error, names?: readonly string[]) =>
         // The library may return undefined for an empty list.
         done(error, names ?? []),
@@ -105,7 +105,7 @@ class LibrarySession implements Session {
   }
 
   read(path: string): Promise<NodeContent> {
-    return this.#ask(done =>
+    return this.#request(done =>
       this.#client.getData(path, (error, data: Buffer | undefined, stat) =>
         done(error, {
           data: data ?? new Uint8Array(),
@@ -120,7 +120,7 @@ class LibrarySession implements Session {
       kind === 'persistent'
         ? zookeeper.CreateMode.PERSISTENT
         : zookeeper.CreateMode.EPHEMERAL_SEQUENTIAL
-    return this.#ask(done =>
+    return this.#request(done =>
       this.#client.create(path, Buffer.from(data), this.#acl, mode, (error, created) =>
         done(error, created),
       ),
@@ -128,7 +128,7 @@ class LibrarySession implements Session {
   }
 
   confirm(path: string): Promise<void> {
-    return this.#ask(done =>
+    return this.#request(done =>
       this.#client
         .transaction()
         .check(path)
@@ -143,7 +143,7 @@ class LibrarySession implements Session {
   abandon(): void {
     this.#end()
     // The library must not reconnect by itself, since that would revive the session and its nodes.
-    this.#hangUp()
+    this.#disconnect()
   }
 
   close(): void {
@@ -153,10 +153,10 @@ class LibrarySession implements Session {
     this.#reject('SESSION_ENDED', 'the session is closed')
     // Without a connection the server cannot be told that the session ends.
     if (this.#manager.socket?.connecting === false) this.#manager.connect = () => {}
-    else this.#hangUp()
+    else this.#disconnect()
   }
 
-  #hangUp(): void {
+  #disconnect(): void {
     const manager = this.#manager
     manager.connect = () => {}
     manager.socket?.destroy()
@@ -178,11 +178,11 @@ class LibrarySession implements Session {
 
   /** Rejects all pending requests. */
   #reject(code: ZooKeeperCode, why: string): void {
-    for (const reject of this.#asked) reject(new ZooKeeperError(code, why))
-    this.#asked.clear()
+    for (const reject of this.#pending) reject(new ZooKeeperError(code, why))
+    this.#pending.clear()
   }
 
-  #ask<T>(
+  #request<T>(
     call: (done: (error: Error | Exception | null | undefined, value: T) => void) => void,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
@@ -190,9 +190,9 @@ class LibrarySession implements Session {
         reject(new ZooKeeperError('SESSION_ENDED', 'the session has ended'))
         return
       }
-      this.#asked.add(reject)
+      this.#pending.add(reject)
       call((error, value) => {
-        this.#asked.delete(reject)
+        this.#pending.delete(reject)
         if (error) reject(zooKeeperError(error))
         else resolve(value)
       })
@@ -210,7 +210,7 @@ class LibrarySession implements Session {
     let frames = new Frames()
     manager.onSocketConnected = () => {
       frames = new Frames()
-      if (this.#state !== 'open') return this.#hangUp()
+      if (this.#state !== 'open') return this.#disconnect()
       const { queue } = manager.packetQueue
       const waiting = queue.splice(0)
       // This queues the credentials and watches. The library's own requests that are left from an earlier connection are out of date, and dropped.

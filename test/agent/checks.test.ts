@@ -20,7 +20,7 @@ import { systemProbes } from '../../src/agent/executors/checks/system-probes.ts'
 import { TaskChecks } from '../../src/agent/executors/checks/task-checks.ts'
 import type { HealthCheck } from '../../src/messages/check.ts'
 import { VirtualClock } from '../../src/sim/virtual-clock.ts'
-import { VirtualProbes, WELL } from '../../src/sim/virtual-probes.ts'
+import { VirtualProbes, HEALTHY } from '../../src/sim/virtual-probes.ts'
 import { containerizer, place, scriptSpec, skip, until } from './containers.ts'
 import { AWARE, command, framework, podExecutor, scene, type SceneOptions } from './world.ts'
 
@@ -29,7 +29,7 @@ const forever: SceneOptions['program'] = ({ argv }) => (argv[2] === 'forever' ? 
 const http = (more: HealthCheck = {}): { readonly health_check: HealthCheck } => ({
   health_check: { type: 'HTTP', http: { port: 8080, path: '/up' }, ...more },
 })
-const bad: typeof WELL = () => undefined
+const bad: typeof HEALTHY = () => undefined
 
 t.test('what results mean, one after the other', t => {
   const rule = { consecutiveFailures: 2 }
@@ -166,7 +166,7 @@ t.test('a task becomes healthy, sick, and is killed for it', async t => {
 t.test('results of checks are those of a running task', async t => {
   const s = await scene({ program: forever })
   s.probes.answers = (probe, task) =>
-    probe.type === 'COMMAND' ? { type: probe.type, exitCode: 7 } : WELL(probe, task)
+    probe.type === 'COMMAND' ? { type: probe.type, exitCode: 7 } : HEALTHY(probe, task)
   const check = { type: 'COMMAND' as const, command: { command: { value: 'look' } } }
   s.master.run(AWARE, command('t', 'forever', { ...http(), check }))
   await s.reaches('t', 'TASK_RUNNING')
@@ -552,7 +552,7 @@ t.test('results that an earlier agent reported are not said again', async t => {
   await s.restartAgent()
   await s.world.advance(60_000)
   t.equal(s.master.of('t').length, before)
-  s.probes.answers = (probe, task) => (probe.type === 'TCP' ? undefined : WELL(probe, task))
+  s.probes.answers = (probe, task) => (probe.type === 'TCP' ? undefined : HEALTHY(probe, task))
   await s.world.advance(6_000)
   t.match(s.master.last('t'), { healthy: true, reason: 'REASON_TASK_CHECK_STATUS_UPDATED' })
   t.strictSame(s.master.last('t')?.check_status, { type: 'TCP', tcp: {} })

@@ -9,7 +9,7 @@ import type { TaskStatus } from '../../src/messages/status.ts'
 import type { ExecutorInfo } from '../../src/messages/task.ts'
 import { parseResources } from '../../src/resources/parse.ts'
 import { Resources } from '../../src/resources/resources.ts'
-import { BooksCheck } from '../../src/sim/books.ts'
+import { StateCheck } from '../../src/sim/state-check.ts'
 import { Cluster, MASTER } from '../../src/sim/cluster.ts'
 
 /** Answers each offer as the test says. */
@@ -67,7 +67,7 @@ const launch = (
 })
 
 async function run(t: Test, keeper: Keeper, work: (c: Cluster) => Promise<void>): Promise<void> {
-  const books = new BooksCheck()
+  const books = new StateCheck()
   const c = new Cluster(1, { inspect: books.attach })
   c.world.check('books', books.look)
   await c.startMaster()

@@ -5,7 +5,7 @@ import { seconds } from '../../src/base/duration.ts'
 import type { RunTask, StatusUpdateMessage } from '../../src/messages/agent-registration.ts'
 import type { Event } from '../../src/messages/scheduler-api.ts'
 import { Cluster, MASTER } from '../../src/sim/cluster.ts'
-import { BooksCheck } from '../../src/sim/books.ts'
+import { StateCheck } from '../../src/sim/state-check.ts'
 import type { VirtualProgram } from '../../src/sim/virtual-processes.ts'
 import { Batch } from './batch.ts'
 
@@ -18,7 +18,7 @@ async function withCluster(
   run: (c: Cluster) => Promise<void>,
   program?: () => VirtualProgram,
 ) {
-  const books = new BooksCheck()
+  const books = new StateCheck()
   const c = new Cluster(1, { inspect: books.attach, ...(program && { program }) })
   c.world.check('books', books.look)
   await c.startMaster()

@@ -277,10 +277,10 @@ t.test('a leader is asked by its second address only if the first one is silent'
   t.equal((await find([])).leader, '10.0.0.1:1')
   t.same(asked, ['standby:1', '10.0.0.1:1'])
   t.equal((await find(['10.0.0.1:1'])).leader, 'name:1')
-  const { leader, said } = await find(['10.0.0.1:1', 'name:1'])
+  const { leader, responses } = await find(['10.0.0.1:1', 'name:1'])
   t.equal(leader, undefined)
   t.equal(
-    whyNoLeader(said),
+    whyNoLeader(responses),
     'standby:1 says that 10.0.0.1:1 leads; 10.0.0.1:1 and name:1 do not answer',
   )
   t.same((await search([], () => Promise.resolve(undefined))).leader, undefined)
@@ -288,10 +288,10 @@ t.test('a leader is asked by its second address only if the first one is silent'
 
 t.test('masters that name ever more masters are asked no more at some point', async t => {
   let last = 0
-  const { said } = await search(['m0:1'], () =>
+  const { responses } = await search(['m0:1'], () =>
     Promise.resolve({ leads: false, leader: [], masters: [`m${++last}:1`] }),
   )
-  t.equal(said.size, 64)
+  t.equal(responses.size, 64)
 })
 
 /** A master that answers each question at once with what the test says, and notes it. */
@@ -430,13 +430,13 @@ t.test('the second address of a leader is asked once the first is known to be si
     ['a:1', 'silent:1'],
     ['second:1', 'silent:1', 'a:1'],
   ]) {
-    const { said } = await search(from, master =>
+    const { responses } = await search(from, master =>
       Promise.resolve(
         master === 'silent:1' ? undefined : { leads: false, leader: places, masters: [] },
       ),
     )
-    t.ok(said.has('second:1'))
-    t.notOk(said.has('third:1'), from.join())
+    t.ok(responses.has('second:1'))
+    t.notOk(responses.has('third:1'), from.join())
   }
 })
 

@@ -513,7 +513,7 @@ t.test('any status answers a launch, but not that nobody knows where to look', t
   ] as const) {
     const launches = new UnansweredLaunches()
     launches.launched([{ type: 'LAUNCH', launch: { task_infos: [launch] } }])
-    launches.heard(heard)
+    launches.onStatus(heard)
     t.equal(launches.all().length, left, heard.state)
   }
   t.end()

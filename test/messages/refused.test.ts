@@ -4,7 +4,7 @@ import t from 'tap'
 import * as v from 'valibot'
 import { AgentMaster, MasterAgent } from '../../src/messages/agent-registration.ts'
 import { Detected, MasterDetector } from '../../src/messages/detector.ts'
-import { AgentHistory, KeptOutput } from '../../src/messages/history.ts'
+import { AgentHistory, RetainedOutput } from '../../src/messages/history.ts'
 import { Holdings } from '../../src/messages/holding.ts'
 import { AgentPage, FrameworkPage, OfferPage, Overview, TaskPage } from '../../src/messages/list.ts'
 import { OperationList } from '../../src/messages/operation-list.ts'
@@ -92,7 +92,7 @@ const MESSAGES: readonly (readonly [Schema, object])[] = [
   [completed.request, { skip: 0 }],
   [completed.response, { 'frameworks?': [framework], 'tasks?': [task], left: 0 }],
   [
-    KeptOutput,
+    RetainedOutput,
     {
       framework,
       task,

@@ -2,7 +2,7 @@
 
 import t, { type Test } from 'tap'
 import { bodyText } from '../../src/actors/http.ts'
-import { WELL } from '../../src/sim/virtual-probes.ts'
+import { HEALTHY } from '../../src/sim/virtual-probes.ts'
 import { type ServiceOptions, Services } from './services.ts'
 
 const MINUTE = 60_000
@@ -85,7 +85,7 @@ for (const protocol of ['HTTP', 'MESOS_TCP']) {
     {
       agents: 2,
       ask: () => Promise.resolve(isOverloaded ? 503 : 200),
-      cluster: { answers: (...asked) => (isOverloaded ? 'never' : WELL(...asked)) },
+      cluster: { answers: (...asked) => (isOverloaded ? 'never' : HEALTHY(...asked)) },
     },
     async (t, bed) => {
       const healthChecks = [{ ...CHECK, protocol }]

@@ -4,14 +4,14 @@ import t from 'tap'
 import type { MasterContext } from '../../src/master/state/context.ts'
 import { Resources } from '../../src/resources/resources.ts'
 import type { TaskStatus } from '../../src/messages/status.ts'
-import { BooksCheck } from '../../src/sim/books.ts'
+import { StateCheck } from '../../src/sim/state-check.ts'
 import { type AgentHost, Cluster } from '../../src/sim/cluster.ts'
 import { Ledger } from '../../src/sim/ledger.ts'
 import { TaskRuns } from '../../src/sim/task-runs.ts'
 import { Batch } from '../cluster/batch.ts'
 
 async function audited() {
-  const books = new BooksCheck()
+  const books = new StateCheck()
   let m!: MasterContext
   const found: string[] = []
   const cluster = new Cluster(1, {

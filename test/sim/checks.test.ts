@@ -6,7 +6,7 @@ import type { LaunchSpec } from '../../src/agent/containers/spec/processes.ts'
 import type { MasterContext } from '../../src/master/state/context.ts'
 import type { TaskState, TaskStatus } from '../../src/messages/status.ts'
 import { Resources } from '../../src/resources/resources.ts'
-import { BooksCheck } from '../../src/sim/books.ts'
+import { StateCheck } from '../../src/sim/state-check.ts'
 import { type AgentHost, Cluster, type StateView } from '../../src/sim/cluster.ts'
 import { finalProblems, heldAtRest, momentaryProblems } from '../../src/sim/invariants.ts'
 import { Ledger, type LedgerTask } from '../../src/sim/ledger.ts'
@@ -159,7 +159,7 @@ t.test('a transcript keeps its last lines, with their times since the first', as
 
 /** A master with one agent, two tasks that run, and one that has ended. */
 async function audited() {
-  const [books, lists] = [new BooksCheck(), new ListsCheck()]
+  const [books, lists] = [new StateCheck(), new ListsCheck()]
   const problems: string[] = []
   const storage = new StorageCheck(text => void problems.push(text))
   deepEqual([books.lookAtAll(), books.agents(), lists.look()], [[], [], []], 'without a master')

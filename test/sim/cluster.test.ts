@@ -6,7 +6,7 @@ import { Executor } from '../../src/framework/executor.ts'
 import type { TaskInfo } from '../../src/messages/task.ts'
 import { Cluster, MASTER } from '../../src/sim/cluster.ts'
 import { SimulatedCluster } from '../../src/sim/simulated-cluster.ts'
-import { EXECUTOR_COMMAND, Staff } from '../../src/sim/staff.ts'
+import { EXECUTOR_COMMAND, SimulatedExecutors } from '../../src/sim/simulated-executors.ts'
 import { TaskRuns } from '../../src/sim/task-runs.ts'
 import { VirtualDisk } from '../../src/sim/virtual-disk.ts'
 import { Batch } from '../cluster/batch.ts'
@@ -93,7 +93,7 @@ t.test('tasks that checkpoint outlive their agent, but not their machine', async
 t.test('tasks of a simulated executor end as their names say, or with the executor', async t => {
   for (const end of ['shutdown', 'death'] as const) {
     const runs = new TaskRuns(() => {})
-    const staff: Staff = new Staff(() => cluster.world, runs)
+    const staff: SimulatedExecutors = new SimulatedExecutors(() => cluster.world, runs)
     const cluster: Cluster = new Cluster(1, { program: (host, spec) => staff.program(host, spec)! })
     await cluster.startMaster()
     const host = cluster.startAgent()

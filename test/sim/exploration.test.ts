@@ -1,14 +1,14 @@
 // An exploration heeds each of its checks, strikes as often as it says, and tells how to repeat it.
 
 import t, { type Test } from 'tap'
-import { BooksCheck } from '../../src/sim/books.ts'
+import { StateCheck } from '../../src/sim/state-check.ts'
 import { Cluster } from '../../src/sim/cluster.ts'
 import { explore } from '../../src/sim/exploration.ts'
 import { FAULT_KINDS, Faults } from '../../src/sim/faults.ts'
 import { ListsCheck } from '../../src/sim/lists-check.ts'
 import { type Framework, SimulatedFrameworks } from '../../src/sim/simulated-frameworks.ts'
 import { StorageCheck } from '../../src/sim/storage-check.ts'
-import { TemperedScheduler } from '../../src/sim/tempers.ts'
+import { ProfileScheduler } from '../../src/sim/profiles.ts'
 import { World } from '../../src/sim/world.ts'
 
 /** Replaces a method of all instances until the test ends. `make` gets the real one. */
@@ -68,7 +68,7 @@ t.test('a report says how to repeat its run, and a seed chooses a part of the fa
 })
 
 t.test('the first step with a problem is the last, and every check is heard', async t => {
-  replace(t, BooksCheck, 'lookAtAll', () => () => ['books'])
+  replace(t, StateCheck, 'lookAtAll', () => () => ['books'])
   replace(t, ListsCheck, 'look', () => () => ['lists'])
   replace(
     t,
@@ -164,10 +164,10 @@ t.test('tasks that are not launched and loans that stay out are problems', async
   for (const name of ['finish', 'insist'] as const) {
     replace(
       t,
-      TemperedScheduler,
+      ProfileScheduler,
       name,
       () =>
-        function (this: TemperedScheduler) {
+        function (this: ProfileScheduler) {
           told.push(`${name} ${this.ledger.name}`)
         },
     )
@@ -201,7 +201,7 @@ t.test('all that is wrong at rest, and after the end, is reported', async t => {
   )
   replace(t, ListsCheck, 'look', () => () => (looks++, []))
   replace(t, StorageCheck, 'unlike', () => () => ['storage'])
-  replace(t, BooksCheck, 'volumes', () => () => ['x', 'x', 'moody0.v1', 'moody0.v2', 'moody0.v2'])
+  replace(t, StateCheck, 'volumes', () => () => ['x', 'x', 'moody0.v1', 'moody0.v2', 'moody0.v2'])
   replace(t, World, 'leftovers', () => () => ['a timer'])
   let isAtRest = true
   replace(

@@ -7,7 +7,7 @@ import {
   type ExplorationReport,
 } from '../../src/sim/exploration.ts'
 import { FAULT_KINDS, type FaultKind } from '../../src/sim/faults.ts'
-import { type Habit, HABITS } from '../../src/sim/tempers.ts'
+import { type Habit, HABITS } from '../../src/sim/profiles.ts'
 import { some, withOptions } from '../options.ts'
 import { exploreSeeds, serveSeeds, WORKER } from './seeds.ts'
 

@@ -3,8 +3,8 @@
 import t from 'tap'
 import type { Resource } from '../../src/messages/resource.ts'
 import { type AgentHost, MASTER } from '../../src/sim/cluster.ts'
-import { makeWhole } from '../../src/sim/operator-faults.ts'
-import { said, sent } from '../../src/sim/operator-requests.ts'
+import { restoreCluster } from '../../src/sim/operator-faults.ts'
+import { leaderResponse, sendRequest } from '../../src/sim/operator-requests.ts'
 import { otherQuotas, promise, promiseNothing } from '../../src/sim/sharing-operators.ts'
 import { planned } from '../../src/sim/storage-operators.ts'
 import { Dice } from './dice.ts'
@@ -29,12 +29,15 @@ function withAgents(...ids: string[]): Dummy {
 
 t.test('an operator reads only the answers of a master that agrees', async t => {
   const dummy = new Dummy()
-  t.equal(await said(dummy.cluster, '/state'), 'text')
+  t.equal(await leaderResponse(dummy.cluster, '/state'), 'text')
   dummy.answer = () => 503
-  t.equal(await said(dummy.cluster, '/state'), undefined)
-  t.strictSame(await sent(dummy.cluster, '/state'), { status: 503, text: 'text' })
+  t.equal(await leaderResponse(dummy.cluster, '/state'), undefined)
+  t.strictSame(await sendRequest(dummy.cluster, '/state'), { status: 503, text: 'text' })
   dummy.down.add(MASTER)
-  t.strictSame(await sent(dummy.cluster, '/state'), { status: 0, text: 'there is no master' })
+  t.strictSame(await sendRequest(dummy.cluster, '/state'), {
+    status: 0,
+    text: 'there is no master',
+  })
 })
 
 t.test('an agent is drained or deactivated, and put back into service', async t => {
@@ -110,7 +113,7 @@ t.test('in the end operators undo all that the registry shows of their work', as
   const mending = async (registry: object | number | 'never', ms = 0) => {
     const dummy = new Dummy()
     dummy.answer = () => registry
-    void makeWhole(dummy.cluster, () => false)
+    void restoreCluster(dummy.cluster, () => false)
     return dummy.deeds(ms)
   }
   const whole = { quotas: [KEPT] }

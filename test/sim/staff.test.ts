@@ -3,7 +3,7 @@
 import t from 'tap'
 import type { TaskID } from '../../src/messages/ids.ts'
 import { Cluster } from '../../src/sim/cluster.ts'
-import { EXECUTOR_COMMAND, Staff } from '../../src/sim/staff.ts'
+import { EXECUTOR_COMMAND, SimulatedExecutors } from '../../src/sim/simulated-executors.ts'
 import { TaskRuns } from '../../src/sim/task-runs.ts'
 import { Batch } from '../cluster/batch.ts'
 
@@ -16,7 +16,7 @@ class Employer extends Batch {
 t.test('a task that is killed ends in its executor, which leaves when it is idle', async t => {
   const violations: string[] = []
   const runs = new TaskRuns(text => violations.push(text))
-  const staff: Staff = new Staff(() => cluster.world, runs)
+  const staff: SimulatedExecutors = new SimulatedExecutors(() => cluster.world, runs)
   const cluster: Cluster = new Cluster(1, { program: (host, spec) => staff.program(host, spec)! })
   await cluster.startMaster()
   const agent = cluster.startAgent()

@@ -10,14 +10,19 @@ import type { Resource } from '../../src/messages/resource.ts'
 import type { TaskState, TaskStatus } from '../../src/messages/status.ts'
 import type { TaskInfo } from '../../src/messages/task.ts'
 import { MASTER } from '../../src/sim/cluster.ts'
-import { Volumes } from '../../src/sim/keeping.ts'
+import { Volumes } from '../../src/sim/volume-framework.ts'
 import { Ledger } from '../../src/sim/ledger.ts'
 import { SimulatedFrameworks } from '../../src/sim/simulated-frameworks.ts'
-import { type Habit, randomTemper, type Temper, TemperedScheduler } from '../../src/sim/tempers.ts'
+import {
+  type Habit,
+  randomProfile,
+  type Profile,
+  ProfileScheduler,
+} from '../../src/sim/profiles.ts'
 import { VirtualClock } from '../../src/sim/virtual-clock.ts'
 import { Dice } from './dice.ts'
 
-const temperOf = (habit: Habit, more: Partial<Temper> = {}): Temper => ({
+const temperOf = (habit: Habit, more: Partial<Profile> = {}): Profile => ({
   habit,
   role: 'a',
   partitionAware: true,
@@ -54,13 +59,13 @@ const offerOf = (resources: Resource[]): Offer => ({
   resources,
 })
 
-class Watched extends TemperedScheduler {
+class Watched extends ProfileScheduler {
   readonly dice = new Dice()
   readonly operations: OfferOperation[] = []
   readonly #clock = new VirtualClock(0)
   readonly #calls: string[] = []
 
-  constructor(habit: Habit, more: Partial<Temper> = {}) {
+  constructor(habit: Habit, more: Partial<Profile> = {}) {
     const ledger = new Ledger('f')
     ledger.frameworkId = { value: 'F' }
     super(temperOf(habit, more), ledger, 'own:1')
@@ -118,7 +123,7 @@ class Watched extends TemperedScheduler {
   override kill({ value }: TaskID): void {
     this.#note(`kill ${value}`)
   }
-  override reconcile(tasks: Parameters<TemperedScheduler['reconcile']>[0] = []): void {
+  override reconcile(tasks: Parameters<ProfileScheduler['reconcile']>[0] = []): void {
     const named = tasks.map(it => `${it.task_id.value}@${it.agent_id?.value}`)
     this.#note(`reconcile ${named.join() || 'all'}`)
   }
@@ -137,7 +142,7 @@ class Watched extends TemperedScheduler {
 }
 
 t.test('chance chooses a temper, but not what a habit needs', async t => {
-  t.strictSame(randomTemper(new Dice(0, 0.69, 0.49, 0.9, 0.29, 0.29, 0.39, 0.49), 'greedy'), {
+  t.strictSame(randomProfile(new Dice(0, 0.69, 0.49, 0.9, 0.29, 0.29, 0.39, 0.49), 'greedy'), {
     habit: 'greedy',
     role: '*',
     partitionAware: true,
@@ -148,25 +153,25 @@ t.test('chance chooses a temper, but not what a habit needs', async t => {
     http: 'json',
   })
   t.strictSame(
-    randomTemper(new Dice(0, 0.7, 0.5, 0.25, 0.3, 0.3, 0.4), 'keeper'),
+    randomProfile(new Dice(0, 0.7, 0.5, 0.25, 0.3, 0.3, 0.4), 'keeper'),
     temperOf('keeper', { partitionAware: false }),
   )
-  t.match(randomTemper(new Dice(0.9, 0, 0, 0, 0, 0, 0.5), 'sleeper'), {
+  t.match(randomProfile(new Dice(0.9, 0, 0, 0, 0, 0, 0.5), 'sleeper'), {
     role: 'sleepy/x',
     borrows: false,
     http: 'protobuf',
   })
-  t.equal(randomTemper(new Dice(), 'borrower').borrows, true)
+  t.equal(randomProfile(new Dice(), 'borrower').borrows, true)
 })
 
 t.test('a scheduler describes its framework by its temper', async t => {
-  const described = (more: Partial<Temper>) => {
+  const described = (more: Partial<Profile>) => {
     const { master, framework } = new Watched('greedy', more)
     const types = (framework.capabilities ?? []).map(it => it?.type)
     return [master, framework.id, types.filter(type => type !== 'MULTI_ROLE').map(String)]
   }
   const [, , always] = described({ partitionAware: false })
-  const plus = (more: Partial<Temper>) =>
+  const plus = (more: Partial<Profile>) =>
     (described(more)[2] as string[]).filter(type => !(always as string[]).includes(type))
   t.strictSame(plus({}), ['PARTITION_AWARE'])
   t.strictSame(plus({ partitionAware: false, borrows: true }), ['REVOCABLE_RESOURCES'])

@@ -4,7 +4,7 @@ import t from 'tap'
 import { Actor } from '../../src/actors/actor.ts'
 import { collectingLogger } from '../../src/base/log.ts'
 import { World } from '../../src/sim/world.ts'
-import { Attendant, type AttendantOptions } from '../../src/zookeeper/attendant.ts'
+import { GroupMember, type GroupMemberOptions } from '../../src/zookeeper/group-member.ts'
 import { Group, type GroupOptions, type Member } from '../../src/zookeeper/group.ts'
 import {
   type SessionEvents,
@@ -35,10 +35,10 @@ function scene() {
   const heard: (readonly Member[])[] = []
   const members = (list: readonly Member[]) => void heard.push(list)
   /** A process that is a member, and follows the others. */
-  const attend = (about: string, more: Partial<AttendantOptions> = {}) => {
+  const attend = (about: string, more: Partial<GroupMemberOptions> = {}) => {
     const own = { label: 'log', about, graceMs: 1_000, afterGrace: () => {}, members, ...more }
     const runtime = world.start(`10.0.0.${about}:1`)
-    runtime.spawn(new Attendant({ ...common, ...own }))
+    runtime.spawn(new GroupMember({ ...common, ...own }))
     return runtime
   }
   /** A process that only follows them. */

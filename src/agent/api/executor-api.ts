@@ -9,7 +9,7 @@ import { deferred } from '../../base/deferred.ts'
 import { minutes } from '../../base/duration.ts'
 import type { ExecutorEvent } from '../../messages/executor-api.ts'
 import { executorCall, executorEvent } from '../../messages/v1/codecs.ts'
-import { answerForm, type Form, readCall, record, TYPES } from '../../messages/v1/exchange.ts'
+import { responseFormat, type Form, readCall, record, TYPES } from '../../messages/v1/exchange.ts'
 import type { AgentContext } from '../context.ts'
 import type { AgentExecutor, ExecutorConnection } from '../state/agent-state.ts'
 import {
@@ -42,7 +42,7 @@ export async function executorApi(a: AgentContext, request: HttpRequest): Promis
   if (stranger) return stranger
   if (executor.kind !== 'custom') return text(403, 'The agent runs this executor itself')
   if (call.type === 'SUBSCRIBE') {
-    const form = answerForm(request)
+    const form = responseFormat(request)
     if (typeof form !== 'string') return form
     // The executor may subscribe before its launch has resolved. Wait, so that its first updates have its process id.
     if (executor.state === 'REGISTERING' && !executor.process) {

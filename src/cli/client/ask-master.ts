@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { type Address, addressOf, parseAddress, parsePid } from '../../actors/pid.ts'
-import type { Said } from '../../detector/search.ts'
+import type { MasterResponse } from '../../detector/search.ts'
 import { httpRequest, parseJson } from './http.ts'
 
 export const LeaderResponse = v.object({
@@ -28,7 +28,7 @@ export async function askMaster(
   master: Address,
   signal: AbortSignal,
   isOnly: boolean,
-): Promise<Said | undefined> {
+): Promise<MasterResponse | undefined> {
   const get = (path: string) =>
     httpRequest(`http://${master}${path}`, { followsRedirects: false, signal })
   try {
@@ -43,7 +43,11 @@ export async function askMaster(
   }
 }
 
-function toLeaderReport({ leading, leader, masters }: v.InferOutput<typeof LeaderResponse>): Said {
+function toLeaderReport({
+  leading,
+  leader,
+  masters,
+}: v.InferOutput<typeof LeaderResponse>): MasterResponse {
   const pid = parsePid(leader?.pid ?? '')
   const addresses = leader
     ? [`${leader.hostname}:${leader.port}`, ...(pid ? [addressOf(pid)] : [])]

@@ -76,15 +76,15 @@ async function askMasters(
 ): Promise<Address> {
   const all = [...new Set([...masters, ...learned])]
   const isOnly = all.length === 1
-  const { leader, said } = await search(all, master => askMaster(master, signal, isOnly))
-  for (const answer of said.values()) {
+  const { leader, responses } = await search(all, master => askMaster(master, signal, isOnly))
+  for (const answer of responses.values()) {
     for (const each of [...(answer?.leader ?? []), ...(answer?.masters ?? [])]) learned.add(each)
   }
   if (leader !== undefined) return leader
   // If nothing listens at the only address, the caller's own request fails immediately with the
   // reason.
-  if (isOnly && !signal.aborted && said.get(all[0]!) === undefined) return all[0]!
-  throw new Error(whyNoLeader(said))
+  if (isOnly && !signal.aborted && responses.get(all[0]!) === undefined) return all[0]!
+  throw new Error(whyNoLeader(responses))
 }
 
 async function leaderInZooKeeper(

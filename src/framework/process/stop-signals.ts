@@ -8,7 +8,7 @@ import { performance } from 'node:perf_hooks'
 export type StopSignal = 'SIGINT' | 'SIGTERM' | 'SIGHUP'
 
 /** Signals that follow the first one within this time are copies of it. */
-const SAME_MS = 500
+const DUPLICATE_WINDOW_MS = 500
 
 /** Calls `stop` on the first of the signals, `insist` on every later one. Returns a function that removes the listeners. */
 export function onStopSignal<S extends StopSignal>(
@@ -23,7 +23,7 @@ export function onStopSignal<S extends StopSignal>(
       if (firstAtMs === undefined) {
         firstAtMs = nowMs
         stop(signal)
-      } else if (nowMs - firstAtMs > SAME_MS) insist(signal)
+      } else if (nowMs - firstAtMs > DUPLICATE_WINDOW_MS) insist(signal)
     }
     process.on(signal, listener)
     return [signal, listener] as const

@@ -3,7 +3,7 @@
 
 import { addressOf, type Pid, pid } from '../../actors/pid.ts'
 import { rateLimited } from '../../base/log.ts'
-import type { KeptOutput } from '../../messages/history.ts'
+import type { RetainedOutput } from '../../messages/history.ts'
 import type { Task } from '../../messages/task.ts'
 import type { MasterContext } from '../state/context.ts'
 import type { FrameworkRecord } from '../state/records.ts'
@@ -85,7 +85,7 @@ export class OutputCollector {
       ? await readTails(this.#options.filesOf(pid('files', addressOf(agent.pid))), task)
       : {}
     const info = state.agentInfo(task.agent_id.value)
-    const output: KeptOutput = {
+    const output: RetainedOutput = {
       framework: framework.info,
       task,
       ...(info && { hostname: info.hostname }),

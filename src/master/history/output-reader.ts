@@ -2,7 +2,7 @@
 
 import { AskError, type Ref } from '../../actors/protocol.ts'
 import type { Files, ReadResponse } from '../../messages/files.ts'
-import type { KeptEnd } from '../../messages/history.ts'
+import type { FileTail } from '../../messages/history.ts'
 import { taskDirectory } from '../../messages/sandbox-path.ts'
 import type { Task } from '../../messages/task.ts'
 import { containerOf } from './terminated-tasks.ts'
@@ -15,8 +15,8 @@ export const TAIL_BYTES = 16 * 1024
 const REQUEST_TIMEOUT_MS = 4_000
 
 export interface Tails {
-  readonly stdout?: KeptEnd
-  readonly stderr?: KeptEnd
+  readonly stdout?: FileTail
+  readonly stderr?: FileTail
 }
 
 /** Reads the tails of stdout and stderr. A stream is left out if it has no file, or if the agent did not send it in time. */
@@ -34,7 +34,7 @@ export async function readTails(files: FilesRef, task: Task): Promise<Tails> {
   return { ...(stdout && { stdout }), ...(stderr && { stderr }) }
 }
 
-async function readTail(files: FilesRef, path: string): Promise<KeptEnd | undefined> {
+async function readTail(files: FilesRef, path: string): Promise<FileTail | undefined> {
   // A logger may have rotated the file just before the task ended: then the end of the old file is part of the last output.
   const old = `${path}.1`
   const [first, before] = await Promise.all([readChunk(files, path, 0), readChunk(files, old, -1)])

@@ -3,7 +3,7 @@
 
 import * as v from 'valibot'
 import { decode, encode } from '../../actors/wire/codec.ts'
-import { KeptOutput } from '../../messages/history.ts'
+import { RetainedOutput } from '../../messages/history.ts'
 import { runKey } from './terminated-tasks.ts'
 
 interface Entry {
@@ -37,20 +37,20 @@ export class OutputStore {
   }
 
   /** Adds a record, replacing that of an earlier run of the task. Returns the encoded record, for the journal. */
-  add(output: KeptOutput): Uint8Array {
+  add(output: RetainedOutput): Uint8Array {
     const bytes = encode(output)
     this.#put(output, bytes)
     return bytes
   }
 
   /** Adds a record from the journal. Undefined if it is damaged. */
-  restore(bytes: Uint8Array): KeptOutput | undefined {
+  restore(bytes: Uint8Array): RetainedOutput | undefined {
     const output = read(bytes)
     if (output) this.#put(output, bytes)
     return output
   }
 
-  find(frameworkId: string, taskId: string): KeptOutput | undefined {
+  find(frameworkId: string, taskId: string): RetainedOutput | undefined {
     const entry = this.#shares.get(frameworkId)?.entries.get(taskId)
     return entry && read(entry.bytes)
   }
@@ -60,7 +60,7 @@ export class OutputStore {
     return this.#shares.get(frameworkId)?.entries.get(taskId)?.run === run
   }
 
-  #put({ task }: KeptOutput, bytes: Uint8Array): void {
+  #put({ task }: RetainedOutput, bytes: Uint8Array): void {
     const frameworkId = task.framework_id.value
     const taskId = task.task_id.value
     this.#remove(frameworkId, taskId)
@@ -94,9 +94,9 @@ export class OutputStore {
   }
 }
 
-function read(bytes: Uint8Array): KeptOutput | undefined {
+function read(bytes: Uint8Array): RetainedOutput | undefined {
   try {
-    const { success, output } = v.safeParse(KeptOutput, decode(bytes))
+    const { success, output } = v.safeParse(RetainedOutput, decode(bytes))
     return success ? output : undefined
   } catch {
     return undefined

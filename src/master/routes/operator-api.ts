@@ -8,8 +8,8 @@ import type { OperatorCall } from '../../messages/operator-api.ts'
 import { masterCall, masterResponse } from '../../messages/v1/codecs.ts'
 import {
   answer,
-  answerForm,
-  encodedAnswer,
+  responseFormat,
+  encodedResponse,
   type Form,
   formOf,
   readCall,
@@ -87,7 +87,7 @@ export class OperatorApi {
   handle(request: HttpRequest): HttpResponse | Promise<HttpResponse> {
     const read = readCall(withCurrentNames(request), masterCall, 'master::Call')
     if ('refusal' in read) return read.refusal
-    const form = answerForm(request)
+    const form = responseFormat(request)
     return typeof form === 'string' ? this.#respond(read.value, form, request) : form
   }
 
@@ -183,7 +183,7 @@ export class OperatorApi {
     if (!part) {
       const state = this.#options.streams.states[form]
       part = new SharedResponse(this.#m, function* () {
-        return encodedAnswer(form, yield* state.answer(type))
+        return encodedResponse(form, yield* state.answer(type))
       })
       this.#parts.set(key, part)
     }

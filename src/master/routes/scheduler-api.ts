@@ -6,7 +6,7 @@ import { type HttpRequest, type HttpResponse, text } from '../../actors/http.ts'
 import type { BodyStream } from '../../actors/http-stream.ts'
 import type { Call, CallOf, Event } from '../../messages/scheduler-api.ts'
 import { schedulerCall, schedulerEvent } from '../../messages/v1/codecs.ts'
-import { answerForm, type Form, readCall, record, TYPES } from '../../messages/v1/exchange.ts'
+import { responseFormat, type Form, readCall, record, TYPES } from '../../messages/v1/exchange.ts'
 import type { MasterContext } from '../state/context.ts'
 import type { FrameworkRecord } from '../state/records.ts'
 import { countCall, subscribedCall } from '../frameworks/calls.ts'
@@ -38,7 +38,7 @@ export function serveScheduler(
   if (invalid !== undefined) return text(400, `Failed to validate scheduler::Call: ${invalid}`)
   const streamId = request.headers[STREAM_ID]
   if (call.type === 'SUBSCRIBE') {
-    const form = answerForm(request)
+    const form = responseFormat(request)
     if (typeof form !== 'string') return form
     return streamId === undefined
       ? openStream(m, api, ownedBy(principal, call), form)

@@ -2,7 +2,7 @@
 
 import { json, text } from '../../actors/http.ts'
 import { BAD_ENCODING, parseEncoding } from '../../messages/files.ts'
-import type { KeptEnd, ShownOutput } from '../../messages/history.ts'
+import type { FileTail, OutputResponse } from '../../messages/history.ts'
 import type { MasterContext } from '../state/context.ts'
 import { runKey } from '../history/terminated-tasks.ts'
 import type { OutputStore } from '../history/output-store.ts'
@@ -29,9 +29,9 @@ export function taskOutputRoute(m: MasterContext, add: AddRoute, store: OutputSt
         return text(404, `No output of task '${taskId}' was retained.\n`)
       }
       const { task, hostname, time, stdout, stderr } = output
-      const shown = (end: KeptEnd): KeptEnd =>
+      const shown = (end: FileTail): FileTail =>
         encoding === 'base64' ? end : { ...end, data: textOf(end) }
-      const answer: ShownOutput = {
+      const answer: OutputResponse = {
         framework_id: frameworkId,
         id: taskId,
         slave_id: task.agent_id.value,
@@ -46,7 +46,7 @@ export function taskOutputRoute(m: MasterContext, add: AddRoute, store: OutputSt
 }
 
 /** Decodes the retained output. Skips a partial UTF-8 character at its start, where the output was cut. */
-function textOf({ data, total }: KeptEnd): string {
+function textOf({ data, total }: FileTail): string {
   const bytes = Buffer.from(data, 'base64')
   let from = 0
   if (bytes.length < total) while (from < 3 && (bytes[from]! & 0xc0) === 0x80) from++

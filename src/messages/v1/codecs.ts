@@ -43,7 +43,7 @@ export interface Answer {
 }
 
 /** Prefixes of the error messages for a body that cannot be parsed. */
-interface Words {
+interface ErrorPrefixes {
   readonly json: string
   readonly protobuf: string
 }
@@ -51,11 +51,14 @@ interface Words {
 /** Returns the name of a missing field that is required beyond the schema; undefined if none is missing. */
 type Missing = (message: Readonly<Record<string, unknown>>) => string | undefined
 
-const CALL: Words = {
+const CALL: ErrorPrefixes = {
   json: 'Failed to convert JSON into Call protobuf: ',
   protobuf: 'Failed to parse body into Call protobuf',
 }
-const OF_AGENT: Words = { json: '', protobuf: 'Failed to parse body into a protobuf object' }
+const OF_AGENT: ErrorPrefixes = {
+  json: '',
+  protobuf: 'Failed to parse body into a protobuf object',
+}
 
 /** Over HTTP each call except SUBSCRIBE must name its framework. In protobuf, the type UNKNOWN means that there is no type. */
 const missingInSchedulerCall: Missing = ({ type, framework_id }) => {
@@ -145,7 +148,7 @@ export const processIO = codec<ProcessIO>('agent.ProcessIO', ProcessIO)
 function codec<T extends object>(
   name: string,
   schema?: v.GenericSchema<unknown, T>,
-  words: Words = CALL,
+  words: ErrorPrefixes = CALL,
   missing?: Missing,
   whole = (message: object): object => message,
 ): Codec<T> {

@@ -58,7 +58,7 @@ export function formOf(mediaType: string): Form | undefined {
 }
 
 /** The format in which the client wants its answer: JSON if the client accepts both; a 406 response if it accepts neither. */
-export function answerForm({ headers }: Pick<HttpRequest, 'headers'>): Form | HttpResponse {
+export function responseFormat({ headers }: Pick<HttpRequest, 'headers'>): Form | HttpResponse {
   const { accept } = headers
   if (accepts(accept, TYPES.json)) return 'json'
   if (accepts(accept, TYPES.protobuf)) return 'protobuf'
@@ -83,7 +83,7 @@ export function answer<T>(
   value: T,
   headers: Readonly<Record<string, string>> = {},
 ): HttpResponse {
-  return encodedAnswer(
+  return encodedResponse(
     form,
     form === 'json' ? codec.toJson(value) : codec.toProtobuf(value),
     headers,
@@ -91,7 +91,7 @@ export function answer<T>(
 }
 
 /** As `answer`, for a message that is encoded already. */
-export function encodedAnswer(
+export function encodedResponse(
   form: Form,
   body: string | Uint8Array | Pieces,
   headers: Readonly<Record<string, string>> = {},

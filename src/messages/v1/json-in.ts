@@ -94,7 +94,7 @@ function fieldFitter({ type, form, isRequired }: Field): Fit {
 }
 
 /** JSON can contain a lone surrogate (`"\ud800"`). UTF-8 and URLs cannot, so a task with such a name could not be shown. */
-const HALF = /\p{Surrogate}/gu
+const LONE_SURROGATE = /\p{Surrogate}/gu
 
 function fitterFor(type: Field['type'], isRequired: boolean): Fit {
   if (typeof type === 'object')
@@ -102,7 +102,7 @@ function fitterFor(type: Field['type'], isRequired: boolean): Fit {
   switch (type) {
     case 'string':
       return (value, name) => {
-        if (typeof value === 'string') return value.replace(HALF, '\ufffd')
+        if (typeof value === 'string') return value.replace(LONE_SURROGATE, '\ufffd')
         throw unexpected(value, name)
       }
     case 'bytes':

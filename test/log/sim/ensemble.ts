@@ -21,7 +21,7 @@ import {
 } from '../../../src/log/log.ts'
 import { majorityOf } from '../../../src/log/members/quorum.ts'
 import type { UnsyncedFate } from '../../../src/sim/memory-storage.ts'
-import { type Scar, VirtualDisk } from '../../../src/sim/virtual-disk.ts'
+import { type Corruption, VirtualDisk } from '../../../src/sim/virtual-disk.ts'
 import { World } from '../../../src/sim/world.ts'
 import { Truth } from './truth.ts'
 import { type Asked, breaches } from './votes.ts'
@@ -61,7 +61,7 @@ export interface Member {
    * explains why.
    */
   loss: 'none' | 'doomed' | 'lost' | 'damaged'
-  scars: Scar[]
+  scars: Corruption[]
 }
 
 interface Known {

@@ -7,7 +7,7 @@ import { endedAbnormally } from '../../../src/master/history/terminated-tasks.ts
 import { OutputStore } from '../../../src/master/history/output-store.ts'
 import { OutputCollector } from '../../../src/master/history/output-collector.ts'
 import { readTails, type FilesRef, TAIL_BYTES } from '../../../src/master/history/output-reader.ts'
-import type { KeptOutput } from '../../../src/messages/history.ts'
+import type { RetainedOutput } from '../../../src/messages/history.ts'
 import type { TaskStatus } from '../../../src/messages/status.ts'
 import type { Task } from '../../../src/messages/task.ts'
 import { collectingLogger } from '../../../src/base/log.ts'
@@ -24,7 +24,7 @@ const taskOf = (framework: string, id: string, last: Partial<TaskStatus> = {}): 
     statuses: [status],
   }
 }
-const outputOf = (framework: string, id: string, said = 'x'.repeat(1000)): KeptOutput => ({
+const outputOf = (framework: string, id: string, said = 'x'.repeat(1000)): RetainedOutput => ({
   framework: { name: framework, user: 'root', id: { value: framework } },
   task: taskOf(framework, id),
   time: 2,

@@ -15,8 +15,8 @@ import {
 import {
   accepts,
   answer,
-  answerForm,
-  encodedAnswer,
+  responseFormat,
+  encodedResponse,
   formOf,
   readBody,
   readCall,
@@ -140,7 +140,8 @@ t.test('the form of a request and of its answer, as HTTP libraries name them', a
   t.equal(formOf('Application/JSON ; charset=utf-8'), 'json')
   t.equal(formOf('application/x-protobuf'), 'protobuf')
   t.equal(formOf('text/json'), undefined)
-  const form = (accept?: string) => answerForm({ headers: accept === undefined ? {} : { accept } })
+  const form = (accept?: string) =>
+    responseFormat({ headers: accept === undefined ? {} : { accept } })
   t.equal(form(), 'json')
   t.equal(form('*/*'), 'json')
   t.equal(form('application/*;q=0.5'), 'json')
@@ -491,7 +492,7 @@ t.test('an answer says which form it has', t => {
   )
   const inJson = { status: 200, headers: { 'content-type': 'application/json' }, body: text }
   t.strictSame(answer(masterResponse, 'json', healthy), inJson)
-  t.strictSame(encodedAnswer('json', text), inJson)
+  t.strictSame(encodedResponse('json', text), inJson)
   t.equal(
     Buffer.from(record(masterResponse, 'json', healthy)).toString(),
     `${text.length}\n${text}`,

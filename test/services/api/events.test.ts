@@ -2,7 +2,7 @@
 // virtual.
 
 import t from 'tap'
-import { WELL } from '../../../src/sim/virtual-probes.ts'
+import { HEALTHY } from '../../../src/sim/virtual-probes.ts'
 import { Services } from '../services.ts'
 
 interface StatusEffect {
@@ -31,8 +31,8 @@ async function follow(bed: Services, query = ''): Promise<StatusEffect[]> {
 
 t.test('the life of an app, as events', async t => {
   let isWell = true
-  const answers: typeof WELL = (...asked) =>
-    isWell ? WELL(...asked) : { type: 'HTTP', statusCode: 500 }
+  const answers: typeof HEALTHY = (...asked) =>
+    isWell ? HEALTHY(...asked) : { type: 'HTTP', statusCode: 500 }
   const bed = new Services({ cluster: { answers } })
   await bed.advance(2_000)
   const heard = await follow(bed)

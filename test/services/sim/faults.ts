@@ -7,7 +7,7 @@ import type { Address } from '../../../src/actors/pid.ts'
 import { metaLatestLink } from '../../../src/agent/machine/disk/meta-paths.ts'
 import type { Random } from '../../../src/base/random.ts'
 import { type AgentHost, type Cluster, MASTER, WORK_DIR } from '../../../src/sim/cluster.ts'
-import type { FaultContext, Strike } from '../../../src/sim/fault.ts'
+import type { FaultContext, FaultInjector } from '../../../src/sim/fault.ts'
 import { MACHINE_FAULTS } from '../../../src/sim/machine-faults.ts'
 import type { Rule } from '../../../src/sim/message-rules.ts'
 import { NETWORK_FAULTS } from '../../../src/sim/network-faults.ts'
@@ -186,7 +186,7 @@ export class Faults {
     if (this.#isCalm || kinds.length === 0) return
     const kind = this.#context.pick(kinds)
     this.struck.set(kind, (this.struck.get(kind) ?? 0) + 1)
-    const strike: Strike | ((f: Context) => void) = STRIKES[kind]
+    const strike: FaultInjector | ((f: Context) => void) = STRIKES[kind]
     strike(this.#context)
   }
 

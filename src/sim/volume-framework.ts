@@ -14,14 +14,14 @@ export class Volumes {
   /** Volumes that an agent has made. */
   readonly kept = new Set<string>()
   /** Volumes that somebody has asked to destroy. */
-  readonly #doomed: Set<string>
+  readonly #destroyRequested: Set<string>
   /** Volumes that are being made, by the operation's id. */
   readonly #making = new Map<string, string>()
   #next = 0
 
   constructor(name: string, doomed: Set<string>) {
     this.#name = name
-    this.#doomed = doomed
+    this.#destroyRequested = doomed
   }
 
   /** Whether this framework created the volume. */
@@ -83,7 +83,7 @@ export class Volumes {
       return { operations: [{ type: 'SHRINK_VOLUME', shrink_volume }] }
     }
     const { id } = volume.disk!.persistence!
-    this.#doomed.add(id)
+    this.#destroyRequested.add(id)
     const destroy: OfferOperation = { type: 'DESTROY', destroy: { volumes: [volume] } }
     if (chance < 0.8) return { operations: [destroy] }
     const { disk: _, ...resource } = volume

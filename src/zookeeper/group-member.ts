@@ -3,7 +3,7 @@
 import { Actor } from '../actors/actor.ts'
 import { Group, type GroupOptions, type Member } from './group.ts'
 
-export interface AttendantOptions
+export interface GroupMemberOptions
   extends Pick<GroupOptions, 'open' | 'url' | 'path' | 'sessionTimeoutMs' | 'read'> {
   readonly label: string
   /** Text about this process for the other members. */
@@ -14,14 +14,14 @@ export interface AttendantOptions
   readonly afterGrace: () => void
 }
 
-export class Attendant extends Actor {
+export class GroupMember extends Actor {
   override readonly idPrefix = 'zookeeper-attendant'
   override readonly failureEnds = 'process'
   readonly serves = []
-  readonly #o: AttendantOptions
+  readonly #o: GroupMemberOptions
   #group: Group | undefined
 
-  constructor(options: AttendantOptions) {
+  constructor(options: GroupMemberOptions) {
     super()
     this.#o = options
   }

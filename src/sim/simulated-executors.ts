@@ -36,7 +36,7 @@ class TaskRunner extends Executor {
   }
 
   protected override registered(): void {
-    this.#rest()
+    this.#recover()
   }
 
   protected override launch({ task_id, name }: TaskInfo): void {
@@ -67,19 +67,19 @@ class TaskRunner extends Executor {
     this.#running.delete(task_id.value)
     this.#place.runs.finish(this.#frameworkId, task_id.value)
     this.update({ task_id, state })
-    if (this.#running.size === 0) this.#rest()
+    if (this.#running.size === 0) this.#recover()
   }
 
-  #rest(): void {
+  #recover(): void {
     this.#idle?.cancel()
     this.#idle = this.delay(IDLE_MS, () => this.stop())
   }
 }
 
-export class Staff {
+export class SimulatedExecutors {
   readonly #world: () => World
   readonly #runs: TaskRuns
-  #hired = 0
+  #started = 0
 
   constructor(world: () => World, runs: TaskRuns) {
     this.#world = world
@@ -89,7 +89,7 @@ export class Staff {
   /** For `ClusterOptions.program`. Undefined if the command does not ask for such an executor. */
   program(host: AgentHost, spec: LaunchSpec): VirtualProgram | undefined {
     if (spec.argv.at(-1) !== EXECUTOR_COMMAND) return undefined
-    const address = `executor-${++this.#hired}:0`
+    const address = `executor-${++this.#started}:0`
     let runner: TaskRunner | undefined
     return {
       onStart: process => {

@@ -8,7 +8,7 @@ import type { AgentRecord } from '../master/state/records.ts'
 import { Resources } from '../resources/resources.ts'
 
 /** Checks the state of the leading master, and compares its registry with the acknowledged writes of earlier masters. */
-export class BooksCheck {
+export class StateCheck {
   #m: MasterContext | undefined
   /** Agents whose resources changed since the last check. */
   readonly #touched = new Set<string>()

@@ -16,7 +16,7 @@ import type { Form } from '../messages/v1/exchange.ts'
 import { MASTER } from './cluster.ts'
 import type { Ledger } from './ledger.ts'
 import { PROMISED } from './sharing-operators.ts'
-import { EXECUTOR_COMMAND } from './staff.ts'
+import { EXECUTOR_COMMAND } from './simulated-executors.ts'
 import { STUBBORN } from './task-runs.ts'
 
 /**
@@ -42,7 +42,7 @@ export const HABITS = [
 /** `idle` keeps offers and does nothing with them. `batch` runs a fixed number of tasks, as many at once as fit. */
 export type Habit = (typeof HABITS)[number] | 'idle' | 'batch'
 
-export interface Temper {
+export interface Profile {
   readonly habit: Habit
   readonly role: string
   readonly partitionAware: boolean
@@ -58,15 +58,15 @@ export interface Temper {
   readonly tasks?: number
 }
 
-const MAX_TASKS_AT_ONCE = 8
-const MAX_TASKS_AN_OFFER = 16
+const MAX_CONCURRENT_TASKS = 8
+const MAX_TASKS_PER_OFFER = 16
 /** A sleeper that insists keeps this many tasks running. Together they use its role's whole guarantee. */
 const INSISTED = 4
 const INSISTED_NEEDS = { cpus: PROMISED.cpus / INSISTED, mem: PROMISED.mem / INSISTED }
 const RECONCILE_MS = seconds(60)
 const ENDLESS = 'sleep 1000000'
 
-export function randomTemper(random: Random, habit: Habit): Temper {
+export function randomProfile(random: Random, habit: Habit): Profile {
   return {
     habit,
     role: rolesOf(habit)[random.integer(3)]!,
@@ -85,30 +85,30 @@ function rolesOf(habit: Habit): readonly string[] {
   return habit === 'keeper' ? ['a', 'b', 'a/c'] : ['*', 'a', 'b']
 }
 
-export class TemperedScheduler extends Scheduler {
+export class ProfileScheduler extends Scheduler {
   readonly ledger: Ledger
-  readonly #temper: Temper
+  readonly #profile: Profile
   readonly #kept = new Map<string, Offer>()
-  #question: Timer | undefined
+  #reconcileTimer: Timer | undefined
 
   /** `address`: the scheduler's own address, where its HTTP gateway is. */
-  constructor(temper: Temper, ledger: Ledger, address: Address) {
+  constructor(profile: Profile, ledger: Ledger, address: Address) {
     super({
-      master: temper.http ? address : MASTER,
-      explicitAcknowledgements: temper.explicitAcknowledgements,
+      master: profile.http ? address : MASTER,
+      explicitAcknowledgements: profile.explicitAcknowledgements,
       framework: {
         name: ledger.name,
-        roles: [temper.role],
-        checkpoint: temper.checkpoint,
-        failover_timeout: temper.failoverTimeoutSeconds,
+        roles: [profile.role],
+        checkpoint: profile.checkpoint,
+        failover_timeout: profile.failoverTimeoutSeconds,
         capabilities: [
-          ...(temper.partitionAware ? [{ type: 'PARTITION_AWARE' } as const] : []),
-          ...(temper.borrows ? [{ type: 'REVOCABLE_RESOURCES' } as const] : []),
+          ...(profile.partitionAware ? [{ type: 'PARTITION_AWARE' } as const] : []),
+          ...(profile.borrows ? [{ type: 'REVOCABLE_RESOURCES' } as const] : []),
         ],
         ...(ledger.frameworkId && { id: ledger.frameworkId }),
       },
     })
-    this.#temper = temper
+    this.#profile = profile
     this.ledger = ledger
   }
 
@@ -121,21 +121,21 @@ export class TemperedScheduler extends Scheduler {
 
   /** Reconciles all unfinished tasks at intervals, as Mesos recommends to frameworks. */
   #reconcile(): void {
-    this.#question?.cancel()
+    this.#reconcileTimer?.cancel()
     const asked = [...this.ledger.unfinished].map(({ id, agentId }) => ({
       task_id: { value: id },
       agent_id: { value: agentId },
     }))
     if (asked.length > 0) this.reconcile(asked)
     // A lost task may have returned, and the message about it may have been lost.
-    if (!this.#temper.partitionAware) this.reconcile()
+    if (!this.#profile.partitionAware) this.reconcile()
     // Kills are repeated, since a kill may be lost when its connection breaks or the master fails over.
     for (const { id, killed, endless } of this.ledger.running) {
       if (killed) this.kill({ value: id })
       // This task was lost when the others were killed, and has returned since.
       else if (endless && this.ledger.over) this.#killSoon(id)
     }
-    this.#question = this.delay(RECONCILE_MS, () => this.#reconcile())
+    this.#reconcileTimer = this.delay(RECONCILE_MS, () => this.#reconcile())
   }
 
   /** Launches no more tasks. Running tasks go on to their end. */
@@ -173,9 +173,9 @@ export class TemperedScheduler extends Scheduler {
   }
 
   protected override offers(offers: readonly Offer[]): void {
-    if (this.#temper.habit === 'idle') return
+    if (this.#profile.habit === 'idle') return
     for (const offer of offers) {
-      if (this.#temper.habit !== 'hoarder' || this.ledger.over) {
+      if (this.#profile.habit !== 'hoarder' || this.ledger.over) {
         this.#answer(offer)
         continue
       }
@@ -188,7 +188,7 @@ export class TemperedScheduler extends Scheduler {
   }
 
   #answer(offer: Offer): void {
-    const { habit } = this.#temper
+    const { habit } = this.#profile
     const chance = this.random.next()
     const refuse_seconds = [0, 1, 5, 30][this.random.integer(4)]!
     const room = this.#room()
@@ -200,11 +200,11 @@ export class TemperedScheduler extends Scheduler {
       return this.decline(offer, { refuse_seconds: this.ledger.over ? 3_600 : refuse_seconds })
     }
     if (habit === 'keeper') return this.#keep(offer, refuse_seconds)
-    const most =
+    const max =
       habit === 'greedy' || habit === 'batch' ? room : Math.min(room, 1 + this.random.integer(3))
     const endless = (habit === 'killer' && chance < 0.5) || this.ledger.insists
-    // No machine has room for more than `MAX_TASKS_AN_OFFER` tasks.
-    const requests = Array.from({ length: Math.min(most, MAX_TASKS_AN_OFFER) }, () =>
+    // No machine has room for more than `MAX_TASKS_PER_OFFER` tasks.
+    const requests = Array.from({ length: Math.min(max, MAX_TASKS_PER_OFFER) }, () =>
       this.#request(endless),
     )
     const isGroup = habit === 'gatherer'
@@ -230,7 +230,7 @@ export class TemperedScheduler extends Scheduler {
   }
 
   #keep(offer: Offer, refuse_seconds: number): void {
-    const { operations, on } = this.ledger.volumes.plan(offer, this.#temper.role, this.random)
+    const { operations, on } = this.ledger.volumes.plan(offer, this.#profile.role, this.random)
     const [task] = on ? pack(offer, [this.#request(false)]).tasks : []
     if (task && on) {
       this.ledger.launched(task.task_id.value, task.agent_id.value, { lent: isLent(task) })
@@ -243,7 +243,7 @@ export class TemperedScheduler extends Scheduler {
 
   protected override operationUpdate(status: OperationStatus): void {
     this.ledger.volumes.heard(status)
-    if (this.#temper.explicitAcknowledgements) {
+    if (this.#profile.explicitAcknowledgements) {
       this.delay(this.random.next() * seconds(2), () => this.acknowledgeOperation(status))
     }
   }
@@ -259,16 +259,16 @@ export class TemperedScheduler extends Scheduler {
 
   /** How many tasks the framework would launch now. */
   #room(): number {
-    const { tasks: all } = this.#temper
+    const { tasks: all } = this.#profile
     if (all !== undefined) return all - this.ledger.tasks.size
     if (this.ledger.insists) {
       return INSISTED - [...this.ledger.unfinished].filter(({ endless }) => endless).length
     }
-    return MAX_TASKS_AT_ONCE - this.ledger.unfinished.size
+    return MAX_CONCURRENT_TASKS - this.ledger.unfinished.size
   }
 
   #request(endless: boolean): TaskRequest {
-    const { habit } = this.#temper
+    const { habit } = this.#profile
     const task_id = { value: this.ledger.nextTaskId() }
     const needs = this.ledger.insists
       ? INSISTED_NEEDS
@@ -303,7 +303,7 @@ export class TemperedScheduler extends Scheduler {
     this.ledger.heard(status)
     // An ended executor takes no tasks until its last updates are acknowledged, so the framework uses a new executor id.
     if (status.reason === 'REASON_EXECUTOR_TERMINATED') this.ledger.staff++
-    if (!this.#temper.explicitAcknowledgements) return
+    if (!this.#profile.explicitAcknowledgements) return
     // Some statuses are acknowledged late, and some only after they were repeated.
     const told = this.ledger.tasks.get(status.task_id.value)?.statuses ?? []
     const again = told.filter(({ uuid }) => uuid === status.uuid).length > 1
