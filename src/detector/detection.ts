@@ -60,7 +60,9 @@ export class Detection {
   #known: string | undefined
   #pauseMs = FIRST_PAUSE_MS
   /** Set while no leader is found: the time of the first failed search in a row, and the answers to the last search. */
-  #lost: { readonly sinceMs: number; said: SearchResult<DetectResponse>['responses'] } | undefined
+  #lost:
+    | { readonly sinceMs: number; responses: SearchResult<DetectResponse>['responses'] }
+    | undefined
   #searchedAtMs = 0
   #isEnded = false
 
@@ -84,9 +86,9 @@ export class Detection {
   get trouble(): string | undefined {
     if (!this.#lost || this.#o.context.clock.now() - this.#lost.sinceMs < ELECTION_MS)
       return undefined
-    const { said } = this.#lost
-    const hasResponded = said.size > 1 || [...said.values()].some(response => response)
-    return hasResponded ? `no leading master found: ${whyNoLeader(said)}` : undefined
+    const { responses } = this.#lost
+    const hasResponded = responses.size > 1 || [...responses.values()].some(response => response)
+    return hasResponded ? `no leading master found: ${whyNoLeader(responses)}` : undefined
   }
 
   get #masters(): readonly Address[] {
@@ -111,8 +113,8 @@ export class Detection {
       this.#learn({ masters: [leader] })
       await this.#setLeader(leader, led.id)
     } else {
-      this.#lost ??= { sinceMs: clock.now(), said: responses }
-      this.#lost.said = responses
+      this.#lost ??= { sinceMs: clock.now(), responses }
+      this.#lost.responses = responses
     }
     if (responded.length === 0) return this.#searchAgain()
     this.#pauseMs = FIRST_PAUSE_MS

@@ -255,7 +255,7 @@ class Exploration {
     }
     const volumes = this.#masterState.volumes()
     for (const text of this.#storage.unlike(this.#masterState.agents())) this.#problem(text)
-    for (const { ledger, temper, abandoned, scheduler } of this.#frameworks.all) {
+    for (const { ledger, profile, abandoned, scheduler } of this.#frameworks.all) {
       const lost = [...ledger.volumes.kept].filter(
         id => !volumes.includes(id) && !this.#destroyRequested.has(id),
       )
@@ -267,7 +267,7 @@ class Exploration {
       if (abandoned || ledger.removed) continue
       if (!scheduler.isSubscribed) this.#problem(`${ledger.name} is not subscribed`)
       const wasRemoved = this.#removed.has(ledger.frameworkId?.value ?? '')
-      const word = { ledger, wasRemoved, partitionAware: temper.partitionAware }
+      const word = { ledger, wasRemoved, partitionAware: profile.partitionAware }
       for (const text of finalProblems(word, state, this.#runs)) this.#problem(text)
     }
     for (const { scheduler, address } of this.#frameworks.all) if (address) scheduler.teardown()
@@ -289,11 +289,11 @@ class Exploration {
     const endMs = clock.now() + REST_MS
     const sleepers = (): Framework[] =>
       this.#frameworks.all.filter(
-        ({ temper, abandoned }) => temper.habit === 'sleeper' && !abandoned,
+        ({ profile, abandoned }) => profile.habit === 'sleeper' && !abandoned,
       )
-    for (const { abandoned, scheduler, temper } of this.#frameworks.all) {
-      if (abandoned || temper.habit === 'borrower') continue
-      if (temper.habit === 'sleeper') scheduler.insist()
+    for (const { abandoned, scheduler, profile } of this.#frameworks.all) {
+      if (abandoned || profile.habit === 'borrower') continue
+      if (profile.habit === 'sleeper') scheduler.insist()
       else scheduler.finish()
     }
     while (!sleepers().every(({ scheduler }) => scheduler.hasPromised)) {

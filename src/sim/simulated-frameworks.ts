@@ -7,7 +7,7 @@ import { Ledger } from './ledger.ts'
 import { type Profile, ProfileScheduler } from './profiles.ts'
 
 export interface Framework {
-  readonly temper: Profile
+  readonly profile: Profile
   readonly ledger: Ledger
   scheduler: ProfileScheduler
   /** Address of the scheduler. Undefined if no scheduler runs. */
@@ -49,7 +49,7 @@ export class SimulatedFrameworks implements Frameworks {
     const ledger = new Ledger(name, profile.partitionAware ? problem : undefined, doomed)
     const address = cluster.schedulerAddress(profile.http !== undefined)
     const scheduler = new ProfileScheduler(profile, ledger, address)
-    const framework: Framework = { temper: profile, ledger, scheduler, address, abandoned: false }
+    const framework: Framework = { profile, ledger, scheduler, address, abandoned: false }
     cluster.run(scheduler, address, profile.http)
     this.#all.push(framework)
     return framework
@@ -58,12 +58,12 @@ export class SimulatedFrameworks implements Frameworks {
   /** Replaces each framework that the master has removed with a new framework of the same profile. */
   replaceEnded(): void {
     for (const framework of [...this.#all]) {
-      const { ledger, temper, scheduler, address } = framework
+      const { ledger, profile, scheduler, address } = framework
       if (address === undefined || scheduler.ended !== 'error') continue
       this.#all.splice(this.#all.indexOf(framework), 1)
       this.#o.cluster.world.crash(address)
       if (ledger.over) continue
-      this.launch(temper).ledger.insists = ledger.insists
+      this.launch(profile).ledger.insists = ledger.insists
     }
   }
 
@@ -93,13 +93,13 @@ export class SimulatedFrameworks implements Frameworks {
 
   #follow(framework: Framework, at?: Address): void {
     const { cluster, note } = this.#o
-    const { temper, ledger } = framework
+    const { profile, ledger } = framework
     // A gateway needs an address at which a process can listen.
-    const fits = at !== undefined && !(temper.http && at.endsWith(':0'))
-    const address = fits ? at : cluster.schedulerAddress(temper.http !== undefined)
-    framework.scheduler = new ProfileScheduler(temper, ledger, address)
+    const fits = at !== undefined && !(profile.http && at.endsWith(':0'))
+    const address = fits ? at : cluster.schedulerAddress(profile.http !== undefined)
+    framework.scheduler = new ProfileScheduler(profile, ledger, address)
     framework.address = address
-    cluster.run(framework.scheduler, address, temper.http)
+    cluster.run(framework.scheduler, address, profile.http)
     note(`${address} follows as ${ledger.name}`)
   }
 }

@@ -30,8 +30,8 @@ function launched(t: Test): Framework[] {
     SimulatedFrameworks,
     'launch',
     real =>
-      function (this: SimulatedFrameworks, temper) {
-        all.push(real.call(this, temper))
+      function (this: SimulatedFrameworks, profile) {
+        all.push(real.call(this, profile))
         return all.at(-1)!
       },
   )
@@ -143,7 +143,7 @@ t.test('frameworks of a large cluster share its tasks, and launch them all', asy
   const { problems, tasks, virtualMs } = await explore({ ...QUIET, minutes: 0, scale })
   t.strictSame([problems, tasks], [[], 8])
   t.strictSame(
-    frameworks.map(({ temper, ledger }) => [temper.failoverTimeoutSeconds, ledger.tasks.size]),
+    frameworks.map(({ profile, ledger }) => [profile.failoverTimeoutSeconds, ledger.tasks.size]),
     [
       [3_600, 2],
       [3_600, 3],

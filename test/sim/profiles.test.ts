@@ -1,4 +1,4 @@
-// Each simulated framework behaves as its temper says. Its calls are written down here, and reach no master.
+// Each simulated framework behaves as its profile says. Its calls are written down here, and reach no master.
 
 import { deepEqual } from 'node:assert/strict'
 import t from 'tap'
@@ -141,7 +141,7 @@ class Watched extends ProfileScheduler {
   }
 }
 
-t.test('chance chooses a temper, but not what a habit needs', async t => {
+t.test('chance chooses a profile, but not what a habit needs', async t => {
   t.strictSame(randomProfile(new Dice(0, 0.69, 0.49, 0.9, 0.29, 0.29, 0.39, 0.49), 'greedy'), {
     habit: 'greedy',
     role: '*',
@@ -164,7 +164,7 @@ t.test('chance chooses a temper, but not what a habit needs', async t => {
   t.equal(randomProfile(new Dice(), 'borrower').borrows, true)
 })
 
-t.test('a scheduler describes its framework by its temper', async t => {
+t.test('a scheduler describes its framework by its profile', async t => {
   const described = (more: Partial<Profile>) => {
     const { master, framework } = new Watched('greedy', more)
     const types = (framework.capabilities ?? []).map(it => it?.type)
