@@ -3,12 +3,27 @@
 
 import * as v from 'valibot'
 import { Actor } from '../actors/actor.ts'
-import { type HttpRequest, type HttpResponse, piecesOf, text } from '../actors/http.ts'
+import {
+  type HttpHandler,
+  type HttpRequest,
+  type HttpResponse,
+  piecesOf,
+  text,
+} from '../actors/http.ts'
 import { type Address, addressOf, pid } from '../actors/pid.ts'
 import { AskError, call, protocol, serve } from '../actors/protocol.ts'
 import { seconds } from '../base/duration.ts'
+import type { Store } from './store.ts'
 
 export const RELAY_ID = 'relay'
+
+const noLeader = (): HttpResponse => text(503, 'No leader is elected. Retry in a few seconds.\n')
+
+/** A leader that was paused must not respond from stale state before it notices its lost lease. */
+export const whileLeader =
+  ({ isLeader }: Store, handler: HttpHandler): HttpHandler =>
+  (...request) =>
+    isLeader?.() === false ? noLeader() : handler(...request)
 
 const TIMEOUT_MS = seconds(30)
 
@@ -69,8 +84,7 @@ export class RelayActor extends Actor {
   async #forward(request: HttpRequest): Promise<HttpResponse> {
     const leader = this.#o.leader()
     // If this process is the leader, it has just been elected and is still reading its records.
-    if (leader === undefined || leader === addressOf(this.self))
-      return text(503, 'No leader is elected. Retry in a few seconds.\n')
+    if (leader === undefined || leader === addressOf(this.self)) return noLeader()
     const { method, path, query, body } = request
     const headers = this.#forwardedHeaders(request, leader)
     const own = withoutId(path, RELAY_ID)

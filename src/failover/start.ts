@@ -58,7 +58,8 @@ export async function startWithFailover(runtime: Runtime, options: FailoverOptio
   runtime.delegate = RELAY_ID
   const store = runtime.spawn(new StoreActor(logPid))
   await leadership.elected
-  const scheduler = await start(await openStore(runtime.ref(StoreProtocol, store)))
+  const opened = await openStore(runtime.ref(StoreProtocol, store))
+  const scheduler = await start({ ...opened, isLeader: leadership.holds })
   runtime.delegate = idOf(scheduler)
   void runtime.wait(scheduler).then(ended)
   return scheduler

@@ -32,6 +32,8 @@ export type Tables = ReadonlyMap<string, ReadonlyMap<string, unknown>>
 
 /** The records of this process, as its scheduler uses them. */
 export interface Store {
+  /** False once another process may lead, so that the records may be stale. Default: true. */
+  readonly isLeader?: (() => boolean) | undefined
   /** All records as they were when this process became the leader. */
   readonly tables: Tables
   /**

@@ -1,6 +1,7 @@
 // The Chronos-compatible job scheduler. This actor talks to the master and the store; the decisions
 // are in runs/. Each change is stored before it takes effect.
 
+import { whileLeader } from '../failover/relay.ts'
 import type { Change, Store, Tables } from '../failover/store.ts'
 import {
   type FrameworkDescription,
@@ -380,7 +381,9 @@ export class Chronos extends Scheduler {
       whyNoAgent: job => this.#placement.whyNoAgent(job),
       kill: run => this.#killRun(run),
     }
-    addRoutes(context, (...route) => this.route(...route))
+    addRoutes(context, (path, help, handler, realm) =>
+      this.route(path, help, whileLeader(this.#options.store, handler), realm),
+    )
   }
 }
 

@@ -16,6 +16,7 @@ import type { Timer } from '../actors/clock.ts'
 import { addressOf } from '../actors/pid.ts'
 import { type Deferred, deferred } from '../base/deferred.ts'
 import { seconds } from '../base/duration.ts'
+import { whileLeader } from '../failover/relay.ts'
 import type { Store } from '../failover/store.ts'
 import {
   type FrameworkDescription,
@@ -104,7 +105,7 @@ export class Marathon extends Scheduler {
   }
 
   protected override async initialize(): Promise<void> {
-    const { settings, about, sendProbe, resign } = this.#options
+    const { store, settings, about, sendProbe, resign } = this.#options
     const delay = (ms: number, run: () => unknown): Timer => this.delay(ms, run)
     const s = newContext(this.state, settings, {
       log: this.log,
@@ -131,7 +132,8 @@ export class Marathon extends Scheduler {
     })
     await super.initialize()
     installRoutes(s, {
-      route: (...route) => this.route(...route),
+      route: (path, help, handler, realm) =>
+        this.route(path, help, whileLeader(store, handler), realm),
       open: closed => this.stream({ onClosed: closed }),
     })
     for (const instance of this.state.instances.values()) this.#checker.watch(instance)

@@ -378,3 +378,11 @@ t.test(
     })
   },
 )
+
+t.test('a leader that has lost its lease responds with 503, not from stale state', async t => {
+  const store = { tables: new Map(), commit: async () => {}, isLeader: () => false }
+  const { send, calls } = await started(t, {}, { store })
+  const response = send('GET /v2/apps')
+  await calls()
+  t.equal((await response).status, 503)
+})

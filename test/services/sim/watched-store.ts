@@ -46,6 +46,7 @@ export class StoreWatch {
     )
     return {
       tables: store.tables,
+      isLeader: store.isLeader,
       commit: async changes => {
         if (changes.length === 0) return store.commit(changes)
         const number = ++last
