@@ -15,10 +15,8 @@ import type { Test } from 'tap'
 import { whyNoCgroups } from '../../src/agent/containers/launchers/linux/cgroup-tree.ts'
 import type { Containerizer } from '../../src/agent/containers/containerizer/containerizer.ts'
 import { ContainerizerActor } from '../../src/agent/containers/containerizer/containerizer-actor.ts'
-import {
-  type ContainerizerStart,
-  startContainerizer,
-} from '../../src/agent/containers/containerizer/start.ts'
+import { startContainerizer } from '../../src/agent/containers/containerizer/start.ts'
+import type { ContainerizerStart } from '../../src/agent/containers/containerizer/start-options.ts'
 import { isolationOf } from '../../src/agent/options.ts'
 import type { LaunchSpec } from '../../src/agent/containers/spec/processes.ts'
 import { describeWaitStatus } from '../../src/agent/machine/processes/wait-status.ts'

@@ -43,7 +43,7 @@ t.test('no import cycles among files', async t => {
     fakeProject({
       'src/base/a.ts': "import { b } from './b.ts'",
       'src/base/b.ts': "import { c } from './c.ts'",
-      'src/base/c.ts': "import { b } from './b.ts'\nimport type { a } from './a.ts'",
+      'src/base/c.ts': "import type { b } from './b.ts'",
     }),
   )
   t.strictSame(violations, ['src/base/b.ts → src/base/c.ts → src/base/b.ts: an import cycle'])

@@ -49,28 +49,18 @@ export const layers: Rule = project =>
     return [`${from}:${line}: layer ${source.layer} may not import ${to} of ${where}`]
   })
 
-/** No module waits for itself to load. Imports of types are erased and do not count. */
+/** Files do not import each other in a cycle. Outside of tests, type imports count too, because a reader follows them. */
 export const fileCycles: Rule = project => {
-  const next = new Map<string, string[]>()
-  for (const { from, to, typeOnly } of importEdges(project)) {
-    if (!typeOnly) next.set(from, [...(next.get(from) ?? []), to])
+  const next = new Map<string, Map<string, Edge>>()
+  for (const edge of importEdges(project)) {
+    if (edge.typeOnly && within(edge.from, 'test')) continue
+    next.set(edge.from, (next.get(edge.from) ?? new Map<string, Edge>()).set(edge.to, edge))
   }
-  const done = new Set<string>()
-  const violations: string[] = []
-  const visit = (file: string, path: readonly string[]): void => {
-    const at = path.indexOf(file)
-    if (at >= 0) violations.push(`${[...path.slice(at), file].join(' → ')}: an import cycle`)
-    if (at >= 0 || done.has(file)) return
-    for (const target of next.get(file) ?? []) visit(target, [...path, file])
-    done.add(file)
-  }
-  for (const file of next.keys()) visit(file, [])
-  return violations
+  return cyclesAmong(next).map(cycle => `${[...cycle, cycle[0]].join(' → ')}: an import cycle`)
 }
 
 /**
- * The children of a folder (files and whole subfolders) do not import each other in a cycle. Type imports count, because a
- * reader follows them too. Cycles without a subfolder are left to `fileCycles`.
+ * The children of a folder (files and whole subfolders) do not import each other in a cycle. Type imports count. Cycles without a subfolder are left to `fileCycles`.
  */
 export const folderCycles: Rule = project => {
   const imports = importEdges(project).filter(

@@ -9,10 +9,10 @@ import type { Limits } from '../limits/limits.ts'
 import type { Step } from '../trust/handshake.ts'
 import { MalformedError } from '../wire/codec.ts'
 import { checkMessage, decodeFrames, FRAME, type Frame, isActorFrame } from '../wire/frames.ts'
-import type { Peer } from './peer.ts'
+import type { Peer, Unread } from './peer.ts'
 import type { CutOff } from './peer-metrics.ts'
 import type { PeersHost } from './peers-options.ts'
-import { TURN_BYTES, type Unread, UnreadMessages } from './unread.ts'
+import { TURN_BYTES, UnreadMessages } from './unread.ts'
 
 /** The memory that a waiting event takes beside its body. On the wire the event may be only three bytes long. */
 const EVENT_BYTES = 300

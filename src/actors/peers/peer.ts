@@ -9,7 +9,17 @@ import { Handshake } from '../trust/handshake.ts'
 import type { Frame, Hello } from '../wire/frames.ts'
 import { Outbox, type Overflow, type SharedFrame } from './outbox.ts'
 import type { Channel } from './transport.ts'
-import type { Unread } from './unread.ts'
+
+/** A message that waits, or the rest of a long one. */
+export interface Unread {
+  readonly peer: Peer
+  readonly bytes: Uint8Array
+  /** Counts the message as an event of its peer while it waits. */
+  charge: Charge
+  /** Set once the message is decoded. The frames before `at` have been dispatched. */
+  frames: readonly Frame[] | undefined
+  at: number
+}
 
 /**
  * - `dialling`: there is no socket yet.

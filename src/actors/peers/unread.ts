@@ -6,20 +6,7 @@
 // no message, so sending a little at a time gains no larger share. These are the two lists of
 // FQ-CoDel (RFC 8290).
 
-import type { Charge } from '../limits/backlog.ts'
-import type { Frame } from '../wire/frames.ts'
-import type { Peer } from './peer.ts'
-
-/** A message that waits, or the rest of a long one. */
-export interface Unread {
-  readonly peer: Peer
-  readonly bytes: Uint8Array
-  /** Counts the message as an event of its peer while it waits. */
-  charge: Charge
-  /** Set once the message is decoded. The frames before `at` have been dispatched. */
-  frames: readonly Frame[] | undefined
-  at: number
-}
+import type { Peer, Unread } from './peer.ts'
 
 /** This many bytes are read in one turn. A master needs one or two milliseconds to serve them. */
 export const TURN_BYTES = 16 * 1024

@@ -2,8 +2,13 @@
 
 import { operatorToken } from '../../actors/trust/shared-secret.ts'
 import { UserError } from '../../base/errors.ts'
-import type { Caller } from './caller.ts'
 import { agentCredentials } from './settings.ts'
+
+export interface Caller {
+  readonly cluster_secret?: string | undefined
+  readonly principal?: string | undefined
+  readonly secret?: string | undefined
+}
 
 /** The header `Authorization` of a command's requests. A principal takes precedence over the cluster's secret. */
 export function authorizationOf({ cluster_secret, principal, secret }: Caller): string | undefined {

@@ -1,12 +1,7 @@
 // The credentials of a command's HTTP requests: a principal with its secret, or the cluster secret.
 
+import type { Caller } from './authorization.ts'
 import { leaderAddress } from './leader.ts'
-
-export interface Caller {
-  readonly cluster_secret?: string | undefined
-  readonly principal?: string | undefined
-  readonly secret?: string | undefined
-}
 
 /** A server that a command sends requests to. */
 export interface Server {

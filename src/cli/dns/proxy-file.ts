@@ -15,7 +15,8 @@ import type { Steps } from '../../base/steps.ts'
 import { type App, readApps } from '../../discovery/haproxy/apps.ts'
 import { type ProxyOptions, proxyText } from '../../discovery/haproxy/config.ts'
 import { Trials } from '../../discovery/haproxy/trials.ts'
-import { type Caller, serverAt } from '../client/caller.ts'
+import { serverAt } from '../client/caller.ts'
+import type { Caller } from '../client/authorization.ts'
 import { httpRequest } from '../client/http.ts'
 
 /**

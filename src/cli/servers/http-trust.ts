@@ -6,7 +6,7 @@ import { Credentials } from '../../actors/routes/credentials.ts'
 import type { Realm } from '../../actors/http.ts'
 import { messageOf, UserError } from '../../base/errors.ts'
 import { decodeText } from '../../base/text.ts'
-import type { ServerFlags } from './server.ts'
+import type { ServerFlags } from './common-flags.ts'
 
 const REALMS = {
   authenticate_http_readonly: 'readonly',

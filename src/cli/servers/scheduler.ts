@@ -17,7 +17,8 @@ import type { Scheduler } from '../../framework/scheduler.ts'
 import { majorityOf } from '../../log/members/quorum.ts'
 import { masterAddresses } from '../../messages/master-address.ts'
 import { parseZooKeeperUrl } from '../../zookeeper/url.ts'
-import { type Server, serve, type ServerFlags } from './server.ts'
+import { type Server, serve } from './server.ts'
+import type { ServerFlags } from './common-flags.ts'
 import { checkDirectory, makeDirectory } from './work-dir.ts'
 
 /** `name`: the scheduler's name, such as marathon. */

@@ -7,7 +7,15 @@ import { createLogger } from '../../base/logger.ts'
 import { FileTail } from '../../base/output/file-tail.ts'
 import { pathOf } from '../../base/output/log-files.ts'
 import { LogThread } from '../../base/output/log-thread.ts'
-import type { Server, ServerFlags } from './server.ts'
+import type { ServerFlags } from './common-flags.ts'
+
+export interface ServerLog {
+  readonly log: Logger
+  /** The tail of the log, which is served over HTTP. */
+  readonly logTail: Pick<LogTail, 'total' | 'read'>
+  /** The path of the file with the log, if there is one. */
+  readonly logFile: string | undefined
+}
 
 const SILENT = { write: () => {} }
 
@@ -15,7 +23,7 @@ const SILENT = { write: () => {} }
 export function openLog(
   name: string,
   flags: ServerFlags,
-): Pick<Server, 'log' | 'logTail' | 'logFile'> & { readonly lostLines?: () => number } {
+): ServerLog & { readonly lostLines?: () => number } {
   const { log_dir, external_log_file: external, quiet } = flags
   const program = `mesos-${name}`
   const directory = log_dir === undefined ? undefined : resolve(log_dir)

@@ -1,55 +1,22 @@
 // The common part of all daemons: address, logging, signals and graceful shutdown.
 
 import { hostname, networkInterfaces } from 'node:os'
-import type { FirewallRules } from '../../actors/routes/firewall.ts'
 import type { Runtime } from '../../actors/runtime/runtime.ts'
 import type { MemberOptions } from '../../actors/trust/shared-secret.ts'
 import { deferred } from '../../base/deferred.ts'
 import { UserError } from '../../base/errors.ts'
-import type { LogTail } from '../../base/log-tail.ts'
-import { type Logger, LogLines, type LogThreshold } from '../../base/log.ts'
+import { LogLines } from '../../base/log.ts'
 import { validateIp } from '../../base/server-flags.ts'
 import { onParentEnd } from '../../framework/process/parent.ts'
 import { onStopSignal } from '../../framework/process/stop-signals.ts'
 import { measureProcess } from './process-metrics.ts'
 import { ANY, loopbackWarning } from './advertised-address.ts'
+import type { ServerFlags } from './common-flags.ts'
 import { allowedHostNames } from './host-names.ts'
+import type { ServerLog } from './server-log.ts'
 
-/** Flags of both masters and agents. */
-export interface ServerFlags {
-  readonly ip: string | undefined
-  readonly ip_discovery_command: string | undefined
-  readonly port: number
-  readonly advertise_ip: string | undefined
-  readonly advertise_port: number | undefined
-  readonly hostname: string | undefined
-  readonly hostname_lookup: boolean
-  readonly firewall_rules: FirewallRules | undefined
-  readonly allowed_hosts: readonly string[] | undefined
-  readonly authenticate_http_readonly?: boolean
-  readonly authenticate_http_readwrite?: boolean
-  /** Masters only. */
-  readonly authenticate_http_frameworks?: boolean
-  readonly credentials?: string | undefined
-  /** Agents only. */
-  readonly http_credentials?: string | undefined
-  readonly cluster_secret: string | undefined
-  readonly old_cluster_secret: string | undefined
-  readonly logging_level: LogThreshold
-  readonly log_format: 'text' | 'json'
-  readonly log_dir: string | undefined
-  readonly log_dir_size: number
-  readonly external_log_file: string | undefined
-  readonly quiet: boolean
-}
-
-export interface Server {
+export interface Server extends ServerLog {
   readonly runtime: Runtime
-  readonly log: Logger
-  /** The tail of the log, which is served over HTTP. */
-  readonly logTail: Pick<LogTail, 'total' | 'read'>
-  /** The path of the file with the log, if there is one. */
-  readonly logFile: string | undefined
   /** Host name or address for people and tools. */
   readonly hostname: string
   /** Shuts the process down gracefully. */

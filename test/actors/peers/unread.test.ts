@@ -4,8 +4,8 @@ import { deepEqual } from 'node:assert/strict'
 import t from 'tap'
 import { Backlog, Charge } from '../../../src/actors/limits/backlog.ts'
 import { DEFAULT_LIMITS } from '../../../src/actors/limits/limits.ts'
-import { Peer } from '../../../src/actors/peers/peer.ts'
-import { TURN_BYTES, type Unread, UnreadMessages } from '../../../src/actors/peers/unread.ts'
+import { Peer, type Unread } from '../../../src/actors/peers/peer.ts'
+import { TURN_BYTES, UnreadMessages } from '../../../src/actors/peers/unread.ts'
 import fc from '../../properties.ts'
 
 const backlog = new Backlog(DEFAULT_LIMITS, () => 1)

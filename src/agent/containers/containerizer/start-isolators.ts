@@ -36,7 +36,7 @@ import { startCni } from '../networks/start.ts'
 import type { DeviceLists } from '../spec/cgroups.ts'
 import { ISOLATORS, type IsolatorName } from '../spec/isolation.ts'
 import { directoriesIn, type IsolationFlags, readPorts } from '../spec/isolation-flags.ts'
-import type { ContainerizerStart } from './start.ts'
+import type { ContainerizerStart } from './start-options.ts'
 
 type IsolatorFactory = () => Isolator | Promise<Isolator>
 

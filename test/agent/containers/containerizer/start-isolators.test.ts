@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import t from 'tap'
-import type { ContainerizerStart } from '../../../../src/agent/containers/containerizer/start.ts'
+import type { ContainerizerStart } from '../../../../src/agent/containers/containerizer/start-options.ts'
 import { startIsolators } from '../../../../src/agent/containers/containerizer/start-isolators.ts'
 import type { CgroupTree } from '../../../../src/agent/containers/launchers/linux/cgroup-tree.ts'
 import type { ContainerConfig } from '../../../../src/agent/containers/spec/container.ts'

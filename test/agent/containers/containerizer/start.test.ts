@@ -2,10 +2,8 @@
 
 import fs, { chmodSync } from 'node:fs'
 import t, { type Test } from 'tap'
-import {
-  type ContainerizerStart,
-  startContainerizer,
-} from '../../../../src/agent/containers/containerizer/start.ts'
+import { startContainerizer } from '../../../../src/agent/containers/containerizer/start.ts'
+import type { ContainerizerStart } from '../../../../src/agent/containers/containerizer/start-options.ts'
 import { AgentGuard } from '../../../../src/agent/containers/guard/agent-guard.ts'
 import { ImageProvisioner } from '../../../../src/agent/containers/images/provisioner.ts'
 import { NEVER } from '../../../../src/agent/containers/launchers/launcher.ts'
