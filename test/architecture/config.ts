@@ -119,10 +119,11 @@ export const FORBIDDEN_MODULES: Readonly<Record<string, string>> = {
   perf_hooks: CLOCK,
 }
 
-/** Files that are not imported because a tool or the shell starts them. */
+/** Files that are not imported because a tool or the shell starts them, or because only users import them. */
 export const ENTRY_POINTS: readonly RegExp[] = [
   /^src\/cli\/bin\/[^/]+\.ts$/,
   /^src\/package\/[^/]+\.ts$/,
+  /^src\/actors\/trust-flags\.ts$/,
   /^src\/cli\/start\.ts$/,
   /^src\/web\/page\/main\.tsx$/,
   /^src\/web\/page\/terminal\/main\.ts$/,

@@ -54,14 +54,39 @@ function createProject(t: Test, commit: string): string {
   return dir
 }
 
+/** Returns the compiler's errors. The demo is left out, because it imports a type that is internal to the master. */
+async function typeCheck(dir: string): Promise<string> {
+  // contents.long.test.ts checks the built declarations, which take long to generate.
+  const compilerOptions = { rootDir: '/', paths: { 'mesos-ts': ['./src/package/index.ts'] } }
+  const config = {
+    extends: './tsconfig.json',
+    compilerOptions,
+    include: ['examples'],
+    exclude: ['examples/demo'],
+  }
+  writeFileSync(join(dir, 'check.json'), JSON.stringify(config))
+  return promisify(execFile)('node_modules/.bin/tsc', ['-p', join(dir, 'check.json')]).then(
+    () => '',
+    (error: Error & { stdout: string }) => error.stdout || error.message,
+  )
+}
+
 /** Bundles the project's programs into its dist/. Returns their names. */
 async function bundle(dir: string): Promise<string[]> {
-  const names = readdirSync(join(dir, 'examples')).filter(name =>
-    existsSync(join(dir, 'examples', name, 'main.ts')),
-  )
+  const names = readdirSync(join(dir, 'examples'))
   await build({
     absWorkingDir: dir,
-    entryPoints: ['examples/*/main.ts', 'examples/*/executor.ts'],
+    entryPoints: names
+      .flatMap(name => [`examples/${name}/main.ts`, `examples/${name}/executor.ts`])
+      .filter(file => existsSync(join(dir, file))),
+    outbase: 'examples',
+    // The README's program runs on the package in dist/.
+    plugins: [
+      {
+        name: 'external',
+        setup: on => on.onResolve({ filter: /^mesos-ts$/ }, () => ({ external: true })),
+      },
+    ],
     outdir: 'dist',
     bundle: true,
     platform: 'node',
@@ -73,29 +98,13 @@ async function bundle(dir: string): Promise<string[]> {
   return names
 }
 
-t.before(() => promisify(execFile)(process.execPath, ['scripts/dev.js', 'package']))
-
 for (const [commit, frameworks] of Object.entries(RELEASES)) {
   const hasCommit = spawnSync('git', ['cat-file', '-e', commit]).status === 0
   const skip = !hasCommit && `the commit ${commit} is not in this clone's history`
 
   t.test(`the programs of ${commit} compile and run`, { skip }, async t => {
     const dir = createProject(t, commit)
-    // The sources are checked by their real paths, which are outside of the project's `rootDir`.
-    const options = {
-      extends: './tsconfig.json',
-      compilerOptions: { rootDir: '/' },
-      include: ['examples'],
-    }
-    writeFileSync(join(dir, 'check.json'), JSON.stringify(options))
-    const errors = await promisify(execFile)('node_modules/.bin/tsc', [
-      '-p',
-      join(dir, 'check.json'),
-    ]).then(
-      () => '',
-      ({ stdout }: { stdout: string }) => stdout,
-    )
-    t.equal(errors, '', 'type check')
+    t.equal(await typeCheck(dir), '', 'type check')
     const built = await bundle(dir)
 
     const cluster = realCluster(t)
