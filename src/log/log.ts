@@ -73,7 +73,7 @@ export { LogService } from './service.ts'
 export { Writer } from './writer.ts'
 
 const STARTS_OVER =
-  'It has been put aside, into the directory "damaged" beside it; this replica votes again when it has recovered with others.'
+  'The log was moved to the directory "damaged"; this replica votes again after it has recovered from the others.'
 
 const COMPLAINT_MS = 30_000
 
@@ -256,7 +256,7 @@ export class Log extends Actor {
       known = now.join()
       this.log.info({ replicas: now, version: members.version }, 'the members of the log')
       if (members.version > 0 && !now.includes(addressOf(this.self)))
-        this.log.warn('this replica is no member of the log (any more), and does not vote')
+        this.log.warn('this replica is not a member of the log, and does not vote')
     }
     members.follow(() => this.dispatch(look))
     return this.resume(members.known).then(look)
@@ -266,9 +266,9 @@ export class Log extends Actor {
     const coordinator = this.#coordinator!
     const isElected = coordinator.state === 'elected' || coordinator.state === 'writing'
     if (!isElected || !this.#host)
-      return Promise.resolve({ type: 'refused', why: 'This one does not lead.' })
+      return Promise.resolve({ type: 'refused', why: 'This master is not the leader.' })
     if (this.#isChanging) {
-      const why = 'Another change of members is under way. Try again when it is done.'
+      const why = 'Another change of members is in progress. Retry when it is done.'
       return Promise.resolve({ type: 'refused', why })
     }
     this.#isChanging = true
@@ -291,13 +291,13 @@ export class Log extends Actor {
     if (this.#replica) this.terminate(this.#replica)
     this.#options.storage
       .close()
-      .catch((error: unknown) => this.log.error({ error }, 'the log could not be closed'))
+      .catch((error: unknown) => this.log.error({ error }, 'failed to close the log'))
       .finally(() => this.#closed.resolve())
   }
 
   protected override exited(pid: Pid): void {
     if (pid !== this.#replica) return
-    this.log.error('the replica of this process has ended, and the log with it')
+    this.log.error('the local replica has stopped, and so has the log')
     this.terminate()
   }
 
@@ -321,10 +321,7 @@ export class Log extends Actor {
         case 'no quorum': {
           const term = coordinator.term
           this.#complain(repeats =>
-            this.log.info(
-              repeats,
-              'no quorum of replicas has answered; the election is tried again and again',
-            ),
+            this.log.info(repeats, 'no quorum of replicas has responded; retrying the election'),
           )
           await backOff(this.#host!)
           if (coordinator.term !== term) return NOT_ELECTED
@@ -363,15 +360,15 @@ function homeOf(self: Address, members: Members, acceptor: Acceptor): Home {
   if (version === 0 && kind === 'list' && !addresses.includes(self)) {
     throw new UserError(
       'invalid_flags',
-      `The masters' list ${addresses.join(',')} lacks this one.`,
-      { hint: `Name it there as it names itself: ${self}.` },
+      `The list of masters ${addresses.join(',')} does not contain this master.`,
+      { hint: `Add it under its own address: ${self}.` },
     )
   }
   if (kind === 'live' && version > 0) {
     const known = acceptor.membership!.members.join(',')
     throw new UserError(
       'conflict',
-      'The masters of this log have been changed while it ran, and it knows them by itself since then.',
+      'The members of this log were changed while it ran, so the log now stores them itself.',
       { hint: `Start them with --masters=${known}, not with ZooKeeper.` },
     )
   }

@@ -115,7 +115,7 @@ export class Writer {
 function tooLarge(bytes: number): UserError {
   return new UserError(
     'too_large',
-    `An entry of ${formatBytes(bytes)} is too large for the replicated log: no message between masters may be larger than ${formatBytes(DEFAULT_LIMITS.maxMessageBytes)}, so that an entry has ${formatBytes(MAX_RECORD_BYTES)} at most.`,
+    `An entry of ${formatBytes(bytes)} is too large for the replicated log: messages between masters are limited to ${formatBytes(DEFAULT_LIMITS.maxMessageBytes)}, so the limit for an entry is ${formatBytes(MAX_RECORD_BYTES)}.`,
     {
       hint: 'Append it in parts.',
     },

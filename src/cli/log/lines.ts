@@ -49,9 +49,13 @@ export class Lines {
 
   #check(): void {
     if (!this.#failure) return
-    throw new UserError('not_permitted', `It cannot be written: ${messageOf(this.#failure)}.`, {
-      hint: 'Name another file, or make room on that disk.',
-      cause: this.#failure,
-    })
+    throw new UserError(
+      'not_permitted',
+      `Failed to write the output file: ${messageOf(this.#failure)}.`,
+      {
+        hint: 'Choose another file, or free space on that disk.',
+        cause: this.#failure,
+      },
+    )
   }
 }

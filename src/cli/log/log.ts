@@ -19,56 +19,56 @@ const sub = <F extends Flags>(summary: string, load: () => Promise<Command<F>>):
 
 const COMMANDS: Readonly<Record<string, SubCommand>> = {
   read: sub(
-    'The entries: what is promised, written and chosen at each position.',
+    'Print the entries: what is promised, written and chosen at each position.',
     async () => (await import('./look/read.ts')).readCommand,
   ),
   replay: sub(
-    'The operations on the registry: when, by whom, what each changed. --serve: in the dashboard.',
+    'Print the history of the registry, or show it in the dashboard (--serve).',
     async () => (await import('./look/replay.ts')).replayCommand,
   ),
   verify: sub(
-    'Whether a log is whole, and if not, what is wrong and where.',
+    'Check a log for damage, and report where it is.',
     async () => (await import('./look/verify.ts')).verifyCommand,
   ),
-  stat: sub('A log in numbers.', async () => (await import('./look/stat.ts')).statCommand),
+  stat: sub('Print statistics of a log.', async () => (await import('./look/stat.ts')).statCommand),
   export: sub(
-    'A log as JSON lines, for other programs.',
+    'Export a log as JSON lines.',
     async () => (await import('./look/export.ts')).exportCommand,
   ),
   'dump-state': sub(
-    'The registry as it was after a position, as JSON.',
+    'Print the registry at a position, as JSON.',
     async () => (await import('./look/dump-state.ts')).dumpStateCommand,
   ),
   diff: sub(
-    'What differs between two positions, or two replicas.',
+    'Compare two positions, or two replicas.',
     async () => (await import('./look/diff.ts')).diffCommand,
   ),
   backup: sub(
-    'Copies the registry of a stopped or running master.',
+    'Back up the registry of a stopped or running master.',
     async () => (await import('./backup/backup.ts')).backupCommand,
   ),
   restore: sub(
-    'Restores the registry from one copy, when too many masters have lost theirs.',
+    'Restore the registry from one copy, after the loss of a quorum.',
     async () => (await import('./backup/restore.ts')).restoreCommand,
   ),
   members: sub(
-    'The masters that keep the log of a cluster that runs; --add or --remove changes them.',
+    'List, add or remove the masters that replicate the log.',
     async () => (await import('./replica/members.ts')).membersCommand,
   ),
   initialize: sub(
-    'Lets an empty replica of a new log vote.',
+    'Initialize an empty replica of a new log.',
     async () => (await import('./replica/initialize.ts')).initializeCommand,
   ),
   relocate: sub(
-    'Says to a log that its masters have other addresses now.',
+    'Record new addresses of the masters in a log.',
     async () => (await import('./replica/relocate.ts')).relocateCommand,
   ),
   replica: sub(
-    'Runs a replica of a log.',
+    'Run a replica of a log.',
     async () => (await import('./replica/replica.ts')).replicaCommand,
   ),
   benchmark: sub(
-    'Appends to a log, and measures it.',
+    'Measure appends to a log.',
     async () => (await import('./benchmark/benchmark.ts')).benchmarkCommand,
   ),
 }
@@ -89,7 +89,7 @@ export async function runLog(argv: readonly string[] = process.argv.slice(2)): P
       return
   }
   const guess = nearest(name, Object.keys(COMMANDS))
-  const problem = name === '' ? '' : `mesos-log: '${name}' is no sub-command.`
+  const problem = name === '' ? '' : `mesos-log: unknown command '${name}'.`
   process.stderr.write(problem && `${problem}${guess ? ` Did you mean '${guess}'?` : ''}\n\n`)
   process.stderr.write(usage())
   process.exitCode = 1
@@ -104,7 +104,7 @@ function usage(): string {
     '',
     ...rows,
     '',
-    "'mesos-log help <command>' says more. Those up to backup work on the directory of a stopped or running master, and",
+    "Run 'mesos-log help <command>' for details. The commands up to backup read the directory of a stopped or running master, and",
     'change nothing there.',
     '',
   ].join('\n')

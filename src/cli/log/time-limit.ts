@@ -14,7 +14,7 @@ export async function withinTime<T>(
     timer = setTimeout(() => {
       reject(
         new UserError('timeout', `${what} within ${formatDuration(limitMs)}.`, {
-          hint: 'Allow it longer with --timeout.',
+          hint: 'Increase --timeout.',
         }),
       )
     }, limitMs)

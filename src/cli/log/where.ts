@@ -15,7 +15,7 @@ export const where = {
 type Where = FlagValues<typeof where>
 
 export const position = (help: string) => flag.integer({ help, min: 0 })
-export const json = (help = 'One JSON object a line.') => flag.boolean({ help })
+export const json = (help = 'Print one JSON object per line.') => flag.boolean({ help })
 
 /** Errors in the combination of the two flags. */
 export function checkWhere({ work_dir, path }: Where): readonly string[] {
@@ -31,7 +31,7 @@ export function checkRange(range: {
   readonly to: number | undefined
 }): readonly string[] {
   const { from = 0, to = Number.MAX_SAFE_INTEGER } = range
-  return from <= to ? [] : [`Flag '--from': ${from} is behind '--to', which is ${to}.`]
+  return from <= to ? [] : [`Flag '--from': ${from} is greater than '--to' (${to}).`]
 }
 
 export function directoryOf({ work_dir, path }: Where): string {

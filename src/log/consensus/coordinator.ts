@@ -345,7 +345,7 @@ export class Coordinator {
       this.demote()
       return
     }
-    log.info({ position: from }, 'the coordinator was stopped, and has taken its place again')
+    log.info({ position: from }, 'the coordinator was fenced, and has reclaimed leadership')
     this.#isReclaiming = false
     this.#proposal = reclaimed.proposal
     this.#next = reclaimed.position + 1

@@ -182,7 +182,7 @@ export async function fill(
       }
       current = proposalAbove(current, written.type === 'reject' ? written.proposal : 0)
     }
-    host.log.debug({ position, proposal: current }, 'filling a position is tried again')
+    host.log.debug({ position, proposal: current }, 'retrying to fill a position')
   }
   return false
 }

@@ -198,9 +198,9 @@ export function proposalAbove(...proposals: readonly Proposal[]): Proposal {
   if (highest < MAX_PROPOSAL) return highest + 1
   throw new UserError(
     'data_damaged',
-    `The replicated log can elect no writer any more: the proposal ${highest} was made, and none may be above ${MAX_PROPOSAL}.`,
+    `The replicated log cannot elect a writer: proposal ${highest} was made, and the maximum is ${MAX_PROPOSAL}.`,
     {
-      hint: 'No number of elections leads there; some process has proposed it. Restore all replicas from a backup of before.',
+      hint: 'Normal elections cannot reach this value; a faulty process has proposed it. Restore all replicas from an earlier backup.',
     },
   )
 }

@@ -49,9 +49,11 @@ export function nextMembers(
   }
   const { remove } = change
   if (!present.includes(remove))
-    return { why: `${remove} is no member; members are ${present.join(', ')}.` }
+    return { why: `${remove} is not a member; the members are ${present.join(', ')}.` }
   if (remove === self)
-    return { why: `${remove} leads. Stop it first, so that another one does, and remove it then.` }
+    return {
+      why: `${remove} is the leader. Stop it, so that another master is elected, and then remove it.`,
+    }
   return { members: present.filter(member => member !== remove) }
 }
 
@@ -85,7 +87,7 @@ export async function reconfigure(context: Reconfiguring, change: Change): Promi
   if (guest !== undefined && !first.guest)
     return {
       type: 'refused',
-      why: `${guest} does not answer. Start it with --masters=${next.members.join()}.`,
+      why: `${guest} does not respond. Start it with --masters=${next.members.join()}.`,
     }
   if (first.guest && !first.guest.settled)
     return { type: 'catching up', learnedBelow: first.guest.learnedBelow, of: learnedBelow }
@@ -118,11 +120,11 @@ export async function reconfigure(context: Reconfiguring, change: Change): Promi
   if (isOvertaken)
     return {
       type: 'refused',
-      why: 'Members have changed meanwhile. Look who they are, and try again.',
+      why: 'The members changed concurrently. List them, and retry.',
     }
   return {
     type: 'refused',
-    why: `Fewer than ${majorityOf(next.members.length)} of ${next.members.join(', ')} have all that was written. Wait until they do, or start those that are down.`,
+    why: `Fewer than ${majorityOf(next.members.length)} of ${next.members.join(', ')} have caught up. Wait until they have, or start those that are down.`,
   }
 }
 

@@ -130,7 +130,7 @@ export async function recover(host: Host, autoInitialize: boolean): Promise<void
         { status, members: host.network.size, quorum: host.quorum },
         status === 'EMPTY' && !autoInitialize
           ? 'the replicated log has not been initialized, and may not initialize itself (autoInitialize)'
-          : 'the replica waits for others, to start or to recover with them',
+          : 'waiting for other replicas to initialize or recover',
       )
     }
     await backOff(host, host.timing.recoverRetryMs)

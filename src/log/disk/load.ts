@@ -83,13 +83,13 @@ class Loader {
     const file = this.#segments.file(last)
     // An index is written when the next segment has a batch.
     if (indexed.has(last)) {
-      const what = 'the segment behind it is missing, for it has an index already'
+      const what = 'the next segment is missing, although this one has an index'
       throw new DamagedLogError(file, 0, what)
     }
     const before = sequences.at(-2)
     if (before === undefined || hasBatches(await this.#files.readFile(file), last)) return last
     if (!indexed.has(before)) return before
-    throw new DamagedLogError(file, 0, 'what it begins with has a wrong checksum or length')
+    throw new DamagedLogError(file, 0, 'its first batch has a wrong checksum or length')
   }
 
   /** Takes a segment without reading it, if it has an index. Its batches are checked when they are needed. */

@@ -98,11 +98,11 @@ export function makeDirectory(path: string): boolean {
     const parent = dirname(path)
     if (code === 'ENOENT') {
       throw new UserError('path_missing', `The directory ${parent} does not exist.`, {
-        hint: `Make it with: mkdir -p ${parent}`,
+        hint: `Create it with: mkdir -p ${parent}`,
         cause: error,
       })
     }
-    throw new UserError('not_permitted', `${path} cannot be made: ${message}.`, {
+    throw new UserError('not_permitted', `${path} cannot be created: ${message}.`, {
       hint: `Check owner and mode of ${parent} (ls -ld ${parent}).`,
       cause: error,
     })
@@ -174,7 +174,7 @@ function inUse(directory: string, { file, pid, elsewhere }: Holder): UserError {
     'path_in_use',
     `${directory} is in use by another host, ${elsewhere}, where the process with pid ${pid} has locked it.`,
     {
-      hint: `Give each host a --work_dir of its own. If that process is certainly gone, and no other host uses the directory, remove its lock: rm ${path}`,
+      hint: `Give each host its own --work_dir. If that process is certainly gone, and no other host uses the directory, remove its lock: rm ${path}`,
     },
   )
 }

@@ -16,7 +16,7 @@ export const isMark = (name: string): boolean => name === MARK
 /** Throws `DamagedLogError` if the marker file is among these names. */
 export function checkNotPutAside(directory: string, names: readonly string[]): void {
   if (!names.includes(MARK)) return
-  const what = 'a damaged log was being put aside when the process ended'
+  const what = 'the process exited while it moved a damaged log aside'
   throw new DamagedLogError(join(directory, MARK), 0, what)
 }
 

@@ -96,7 +96,7 @@ export function scanSegment(
     throw new DamagedLogError(
       file,
       validBytes,
-      'it cannot be read from there on, though later segments exist',
+      'the rest is unreadable, although later segments exist',
     )
   }
   const behind = findBatch(
@@ -109,7 +109,7 @@ export function scanSegment(
     throw new DamagedLogError(
       file,
       validBytes,
-      `what is there has a wrong checksum or length, but at byte ${behind} valid records follow`,
+      `the batch has a wrong checksum or length, and valid records follow at byte ${behind}`,
     )
   }
   const cutBytes = Math.max(0, end - validBytes)
@@ -184,7 +184,7 @@ function asDamage(file: string, offset: number, error: unknown): unknown {
   return new DamagedLogError(
     file,
     offset,
-    `${error.message}, which this version does not know (it was written by another one)`,
+    `${error.message}, which this version does not know (another version wrote it)`,
     { isForeign: true },
   )
 }

@@ -246,7 +246,7 @@ export class Segments {
     }
     if (bytesRead < length || !isWhole(batch, segment.sequence, offset)) {
       const file = this.file(segment.sequence)
-      throw new DamagedLogError(file, offset, 'what was whole when it was written is not any more')
+      throw new DamagedLogError(file, offset, 'a batch that was written intact is now unreadable')
     }
     return decodeBatch(batch)
   }

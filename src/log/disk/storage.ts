@@ -177,8 +177,8 @@ export class StorageFailedError extends UserError {
     const full = (cause as NodeJS.ErrnoException).code === 'ENOSPC'
     super('store_failed', `${what}: ${messageOf(cause)}`, {
       hint: full
-        ? 'Make room on that disk and start again; nothing that was acknowledged is lost.'
-        : 'Look for errors of that disk in the kernel log (dmesg), and start again when it is well.',
+        ? 'Free space on that disk and restart; no acknowledged data is lost.'
+        : 'Check the kernel log (dmesg) for errors of that disk, and restart when it is fixed.',
       cause,
     })
   }
@@ -199,7 +199,7 @@ export class DamagedLogError extends UserError {
     super('data_damaged', `${file} is damaged at byte ${offset}: ${what}.`, {
       hint: isForeign
         ? 'Start the version that wrote it, or a later one. Nothing was changed.'
-        : 'Restore the directory from a backup; or, if other replicas of this log are well, move it away and start ' +
+        : 'Restore the directory from a backup; or, if other replicas of this log are healthy, move it away and start ' +
           'again, so that this replica catches up from them. "mesos-log read" shows the entries before the damage.',
     })
     this.file = file

@@ -162,7 +162,7 @@ export class Election extends Actor {
       this.delay(RETRY_MS, () => this.#holderPid ?? this.#watch(gone))
       return
     }
-    this.log.info({ holder: gone, why }, 'the process that led is gone')
+    this.log.info({ holder: gone, why }, "the leader's process is gone")
     this.#release(holder.candidate)
   }
 
@@ -257,7 +257,7 @@ export class Election extends Actor {
     this.#expiry?.cancel()
     this.#expiry = this.delay(this.#validUntilMs - this.clock.now(), () => {
       if (this.leading) return this.#watchExpiry()
-      this.log.error('the lease of this leader has run out: too few members have renewed it')
+      this.log.error("the leader's lease expired: too few members renewed it")
       this.#role = 'follower'
       this.#next?.cancel()
       this.#o.lost()

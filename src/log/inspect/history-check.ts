@@ -112,7 +112,7 @@ export class HistoryCheck {
     this.#status = status
     this.#promised = promised
     if (RANK[status] < RANK[before]) return `a replica that was ${before} is ${status} again`
-    return promised < least ? `its promise sinks from ${least} to ${promised}` : undefined
+    return promised < least ? `its promise decreases from ${least} to ${promised}` : undefined
   }
 
   #promise(position: Position, promised: Proposal): string | undefined {

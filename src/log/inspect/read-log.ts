@@ -230,11 +230,7 @@ class SegmentReader {
     const record = this.#batches.get(place.offset)?.[place.nth]
     if (record?.type === 'write') return record.value
     const file = join(this.#directory, segmentName(place.sequence))
-    throw new DamagedLogError(
-      file,
-      place.offset,
-      'what was whole a moment ago cannot be read any more',
-    )
+    throw new DamagedLogError(file, place.offset, 'a batch that was just read is now unreadable')
   }
 
   async #load(sequence: number): Promise<void> {

@@ -67,7 +67,7 @@ export async function surveyLog(directory: string): Promise<LogSurvey> {
     }
     const before = sequences[index - 1] ?? sequence - 1
     if (before !== sequence - 1) {
-      const message = `${file} is there, but not the segment before it, ${segmentName(sequence - 1)}.`
+      const message = `${file} exists, but the previous segment, ${segmentName(sequence - 1)}, is missing.`
       damages.push({ file, offset: 0, message })
       check.missed()
     }

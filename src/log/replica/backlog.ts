@@ -34,7 +34,7 @@ export class Backlog {
         .log()
         .warn(
           repeats,
-          'the disk of the log is slow: as much waits for it as may; the replica takes nothing more until it catches up',
+          "the log's disk is slow and the write backlog is full; the replica rejects writes until it catches up",
         ),
     )
     return true

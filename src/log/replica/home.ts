@@ -47,8 +47,8 @@ export function checkHome(
       {
         hint:
           version > 0
-            ? `Start this one with an empty work_dir, and name it to the log: mesos-log members --add=${now.self}. A copy of another's log would vote for that one. If all masters have other addresses now, say so to each: mesos-log relocate.`
-            : `Start this one with an empty work_dir: it recovers from the others. A copy of another's log would vote for that one. If ${home.self} has become ${now.self}, say so first: mesos-log relocate.`,
+            ? `Start this master with an empty work_dir, and add it: mesos-log members --add=${now.self}. A copy of another master's log would vote in that master's place. If all masters have new addresses, run mesos-log relocate on each.`
+            : `Start this master with an empty work_dir: it recovers from the others. A copy of another master's log would vote in that master's place. If ${home.self} has become ${now.self}, run mesos-log relocate first.`,
       },
     )
   }
@@ -74,19 +74,19 @@ function sharesOthers(home: Home, now: Home): boolean {
 function nameOf({ kind, members, quorum }: Home): string {
   if (kind === 'live')
     return `This replicated log was written by masters with a quorum of ${quorum}`
-  if (kind === 'alone') return 'This replicated log was written by a master alone'
+  if (kind === 'alone') return 'This replicated log was written by a single master'
   return `This replicated log was written by the masters ${members.join(',')}`
 }
 
 function partOf({ kind, members, quorum }: Home): string {
   if (kind === 'live') return `one of those with a quorum of ${quorum}`
-  return kind === 'alone' ? 'that of one alone' : `that of ${members.join(',')}`
+  return kind === 'alone' ? 'that of a single master' : `that of ${members.join(',')}`
 }
 
 function hintFor(home: Home, now: Home): string {
   if (home.members.length < 2 && home.quorum === 1)
-    return `To have more masters, start this one with --masters=${now.self}, and add the others, with empty work_dirs, one by one: mesos-log members --add. Then name all of them to each.`
+    return `To add masters, start this one with --masters=${now.self}, and add the others one by one, with empty work_dirs: mesos-log members --add. Then list all of them in each --masters.`
   if (now.kind === 'alone')
-    return 'Start it with --masters, or --zk, as before. Alone it would write another log than the others. If these are lost for good: mesos-log restore.'
-  return 'Start it as before (whom it does not know, the log tells it), and add or remove masters while they run: mesos-log members. If all have other addresses now, say so first, to each: mesos-log relocate.'
+    return "Start it with --masters or --zk, as before: alone, its log would diverge from the others'. If they are permanently lost: mesos-log restore."
+  return 'Start it as before (it learns the current members from the log), and add or remove masters while they run: mesos-log members. If all have new addresses, run mesos-log relocate on each first.'
 }

@@ -27,7 +27,7 @@ export async function relocate(
     if (home && !isAsMany) {
       const count = listed.length > 0 ? `${listed.length} masters` : `a quorum of ${home.quorum}`
       throw new UserError('conflict', `The log has ${count}, and these are ${members.length}.`, {
-        hint: 'Name as many as there were. To have more or fewer, change them while they run: mesos-log members. If most are lost for good: mesos-log restore.',
+        hint: 'List as many masters as before. To change their number, use mesos-log members while they run. If a majority is permanently lost: mesos-log restore.',
       })
     }
     // The same members with new addresses. This counts as the next change of members, so that a replica that remembers the previous change

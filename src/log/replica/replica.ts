@@ -168,10 +168,7 @@ export class Replica extends Actor {
       return true
     this.#inquiry.make()
     this.#complain(repeats =>
-      this.log.warn(
-        { from, ...repeats },
-        'someone outside the ensemble spoke to the replica, and is ignored',
-      ),
+      this.log.warn({ from, ...repeats }, 'ignoring a request from a process that is not a member'),
     )
     return false
   }
@@ -284,7 +281,7 @@ export class Replica extends Actor {
   #isCopy(other: Pid): void {
     this.log.error(
       { other },
-      'the replica at this other address has the same id: one directory is a copy of the other, and the log would take their votes for two. Start this one with an empty directory; it recovers from the others',
+      'another replica has the same id: one directory is a copy of the other, and their votes would count twice. Start this replica with an empty directory; it recovers from the others',
     )
     this.terminate()
   }

@@ -94,7 +94,9 @@ export class Values {
   /** Gets a damaged value from another replica and writes it again. The value is chosen, so all replicas have the same. */
   async #heal(position: Position, damage: DamagedLogError): Promise<Written> {
     const host = this.#host
-    host.log().error({ error: damage, position }, 'a value is damaged; others are asked for it')
+    host
+      .log()
+      .error({ error: damage, position }, 'a value is damaged; fetching it from other replicas')
     for (let tries = 0; host.others().length > 0 && tries < TRIES; tries++) {
       // A replica that has accepted the value may soon learn that it is chosen.
       if (tries > 0) await host.sleep(RETRY_MS)
@@ -103,7 +105,7 @@ export class Values {
         if (!action) continue
         const { proposal, value } = action.performed
         await host.storage.persist([{ type: 'write', position, proposal, learned: true, value }])
-        host.log().info({ position, from: other.pid }, 'the damaged value is written anew')
+        host.log().info({ position, from: other.pid }, 'repaired the damaged value')
         return { proposal, value }
       }
     }

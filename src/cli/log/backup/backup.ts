@@ -12,12 +12,12 @@ import { copyDirectory } from './copying.ts'
 const flags = defineFlags({
   ...where,
   to: flag.path({
-    help: 'The directory of the backup. It must not exist; the one above it must.',
+    help: 'Directory of the backup. It must not exist; its parent must.',
     required: true,
     example: '/backup/mesos-2026-01-31',
   }),
   timeout: flag.duration({
-    help: 'How long it may take; after that the command fails.',
+    help: 'Timeout, after which the command fails.',
     default: minutes(10),
     min: 1,
   }),
@@ -26,7 +26,7 @@ const flags = defineFlags({
 export const backupCommand: Command<typeof flags> = {
   name: 'mesos-log backup',
   summary:
-    "Copies a master's registry, while the master runs or not, and checks the copy. All commands that look into a log can read it; mesos-log restore makes a log of it.",
+    "Back up the registry of a running or stopped master, and verify the copy. All inspection commands can read a backup; 'mesos-log restore' turns it into a log.",
   flags,
   examples: ['mesos-log backup --work_dir=/var/lib/mesos --to=/backup/mesos-2026-01-31'],
   check: checkWhere,
@@ -35,14 +35,14 @@ export const backupCommand: Command<typeof flags> = {
       const { to } = values
       if (existsSync(to)) {
         throw new UserError('conflict', `${to} exists already.`, {
-          hint: 'Give each backup a directory of its own.',
+          hint: 'Use a new directory for each backup.',
         })
       }
       const { contents, hole } = await copyDirectory(directoryOf(values), to, { whole: true })
       process.stdout.write(`${to} has ${contents}.\n`)
       if (hole === undefined) return 0
       process.stderr.write(
-        `This master lacks position ${hole}, so what is behind it is left out. Take a backup of another master.\n`,
+        `This master lacks position ${hole}, so later entries are omitted. Back up another master.\n`,
       )
       return 1
     }),

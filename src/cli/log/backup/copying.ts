@@ -30,7 +30,7 @@ export async function copyDirectory(
     const { problems } = await verifyLog(partial)
     if (problems.length > 0) {
       throw new UserError('data_damaged', `The log cannot be copied: ${problems[0]!.message}`, {
-        hint: `Look at the original: mesos-log verify --path=${from}. Take another master's log if it is not whole.`,
+        hint: `Inspect the original: mesos-log verify --path=${from}. If it is damaged, use another master's log.`,
       })
     }
     const contents = await contentsOf(partial, copied)
@@ -61,8 +61,8 @@ async function copyUnchanged(
 
 async function contentsOf(directory: string, { range }: Copied): Promise<string> {
   if (!range) {
-    throw new UserError('not_found', 'There is nothing in this log: no master has written to it.', {
-      hint: "Take another master's, or a backup.",
+    throw new UserError('not_found', 'The log is empty: no master has written to it.', {
+      hint: "Use another master's log, or a backup.",
     })
   }
   const found = await registryAt(await viewLog(directory))

@@ -15,23 +15,23 @@ import { copyDirectory, type CopyResult } from './copying.ts'
 
 const flags = defineFlags({
   from: flag.path({
-    help: 'A backup, or the work_dir of a master, or a copy of one. It is not changed, unless it is --work_dir itself.',
+    help: "A backup, or a master's work_dir or a copy of one. It is not modified, unless it is --work_dir itself.",
     required: true,
     example: '/backup/mesos-2026-01-31',
   }),
   work_dir: flag.path({
-    help: 'The work_dir of the master that is to have the log. That master does not run. A log that is there is kept, under another name.',
+    help: 'work_dir of the master to restore, which must be stopped. An existing log is renamed, not deleted.',
     required: true,
     example: '/var/lib/mesos',
   }),
   self: flag.string({
-    help: 'The address of that master, as the others will reach it.',
+    help: 'Address under which the other masters will reach that master.',
     required: true,
     example: '10.0.0.1:5050',
     validate: text => (masterAddresses(text)?.length === 1 ? undefined : 'expected one address'),
   }),
   timeout: flag.duration({
-    help: 'How long it may take; after that the command fails.',
+    help: 'Timeout, after which the command fails.',
     default: minutes(10),
     min: 1,
   }),
@@ -40,7 +40,7 @@ const flags = defineFlags({
 export const restoreCommand: Command<typeof flags> = {
   name: 'mesos-log restore',
   summary:
-    'Restores the registry from one copy, when the disks of too many masters are lost. The master of --work_dir leads alone then; the others are added to it, with empty work_dirs. Only for that case: while more than half of the masters have their disks, a lost one recovers by itself.',
+    'Restore the registry from one copy after a quorum of masters has lost its disks. The master of --work_dir then leads alone, and the others are added to it with empty work_dirs. Use it only for that case: while a majority of the masters has its disks, a lost one recovers by itself.',
   flags,
   examples: [
     'mesos-log restore --from=/backup/mesos-2026-01-31 --work_dir=/var/lib/mesos --self=10.0.0.1:5050',
@@ -87,15 +87,15 @@ function report(
     `${directory} is restored. It has ${contents}.`,
     ...(hole === undefined
       ? []
-      : [`The copy lacks position ${hole}, so what is behind it is left out.`]),
-    ...(former === undefined ? [] : [`The log that was there is kept as ${former}.`]),
+      : [`The copy lacks position ${hole}, so later entries are omitted.`]),
+    ...(former === undefined ? [] : [`The previous log is kept as ${former}.`]),
     '',
-    'Given up is what the masters wrote after that. Agents that were admitted since register again. Agents that were',
+    'Later writes of the masters are lost. Agents that were admitted since register again. Agents that were',
     'marked as gone since may come back, and maintenance has to be scheduled again.',
     '',
     `Start the master ${address}: it leads alone. Then, for each other master:`,
     '  1. Start it with an EMPTY work_dir, and with all masters in --masters. Never start one with the log that it had,',
-    '     not even if its disk is found again: two of them would go on with the old registry, beside this one.',
+    '     not even if its disk is found again: two of them would continue with the old registry, beside this one.',
     `  2. mesos-log members --master=${address} --add=HOST:PORT`,
     '',
   ].join('\n')

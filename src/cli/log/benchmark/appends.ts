@@ -70,7 +70,7 @@ class WritingActor extends Actor implements Appender {
   }
 
   protected override exited(): void {
-    const error = new UserError('store_failed', 'The log has ended: its disk failed.')
+    const error = new UserError('store_failed', 'The log stopped because its disk failed.')
     this.ready.reject(error)
     this.#failure.reject(error)
   }

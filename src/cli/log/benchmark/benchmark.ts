@@ -23,10 +23,10 @@ import { json } from '../where.ts'
 const flags = defineFlags({
   ...memberFlags(0),
   input: flag.file({
-    help: 'File with the size of each append, one a line, such as 100B or 2MB; instead of --count and --size.',
+    help: 'File with the size of each append, one per line, such as 100B or 2MB; instead of --count and --size.',
     example: '/tmp/sizes',
   }),
-  count: flag.integer({ help: 'How many appends.', default: 1000, min: 1, max: 10_000_000 }),
+  count: flag.integer({ help: 'Number of appends.', default: 1000, min: 1, max: 10_000_000 }),
   size: flag.bytes({
     help: 'Size of each append.',
     default: kilobytes(1),
@@ -38,28 +38,28 @@ const flags = defineFlags({
     default: 'random',
   }),
   outstanding: flag.integer({
-    help: 'How many appends are under way at a time. With 1 each waits for the one before it.',
+    help: 'Number of concurrent appends. With 1, each waits for the previous one.',
     default: 1,
     min: 1,
     max: 10_000,
   }),
   output: flag.path({
-    help: 'File for a line about each append: when it was begun (ms since the epoch), its bytes, how long it took (ms), with tabs between.',
+    help: 'File for one tab-separated line per append: start time (ms since the epoch), bytes, and duration (ms).',
     example: '/tmp/appends.tsv',
   }),
   timeout: flag.duration({
-    help: 'How long to wait until this process is elected to write; after that the command fails.',
+    help: 'Timeout for being elected as the writer.',
     default: minutes(1),
     min: 1,
   }),
-  json: json('The figures as one JSON object.'),
+  json: json('Print the results as one JSON object.'),
 })
 type Values = FlagValues<typeof flags>
 
 export const benchmarkCommand: Command<typeof flags> = {
   name: 'mesos-log benchmark',
   summary:
-    'Appends to a log, and prints how many appends a second it took and how long each lasted. This process has a replica of the log itself. What it appends stays in the log; a log with the registry of a master in it is refused.',
+    "Measure the throughput and latency of appends to a log. This process has a replica itself. The appended entries stay in the log; a log that holds a master's registry is rejected.",
   flags,
   examples: [
     'mesos-log benchmark --path=/tmp/log --count=10000 --size=4KB --outstanding=64',
@@ -68,7 +68,7 @@ export const benchmarkCommand: Command<typeof flags> = {
   check: values => [
     ...checkMembers(values),
     ...(values.replicas !== undefined && values.port === 0
-      ? ["With '--replicas' the port has to be known: give '--port', as in that list."]
+      ? ["'--replicas' requires '--port', with this process' port in that list."]
       : []),
   ],
   run: async values => {
@@ -127,7 +127,7 @@ function sizesOf({ input, count, size }: Values): readonly number[] {
     .map((line, index) => [line.trim(), index + 1] as const)
     .filter(([text]) => text !== '')
     .map(([text, number]) => sizeOf(text, `${input}, line ${number}`))
-  if (sizes.length === 0) throw new UserError('invalid_value', `${input} has no size in it.`)
+  if (sizes.length === 0) throw new UserError('invalid_value', `${input} contains no sizes.`)
   return sizes
 }
 
@@ -147,7 +147,10 @@ function sizeOf(text: string, where: string): number {
     throw new UserError('invalid_value', `${where}: ${messageOf(error)}`)
   }
   if (size >= 1 && size <= megabytes(8)) return size
-  throw new UserError('invalid_value', `${where}: an append has from 1B to 8MB.`)
+  throw new UserError(
+    'invalid_value',
+    `${where}: the size of an append must be between 1B and 8MB.`,
+  )
 }
 
 async function show(values: Values, appends: readonly Append[]): Promise<void> {

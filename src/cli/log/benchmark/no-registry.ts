@@ -23,6 +23,6 @@ export async function refuseRegistry(directory: string): Promise<void> {
 export function refuseRegistryIn(entries: readonly { readonly bytes: Uint8Array }[]): void {
   if (!entries.some(({ bytes }) => registryEntry(bytes))) return
   throw new UserError('conflict', 'The log holds the registry of a master: nothing is appended.', {
-    hint: 'Benchmark a log of its own: another --path, and --replicas that no master uses.',
+    hint: 'Use a separate log: another --path, and --replicas that no master uses.',
   })
 }

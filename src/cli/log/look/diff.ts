@@ -18,15 +18,15 @@ type Values = FlagValues<typeof flags>
 export const diffCommand: Command<typeof flags> = {
   name: 'mesos-log diff',
   summary:
-    'Compares the registry at two positions of one log, or in two replicas of it; of replicas also the values, position by position, and whether they agree. The exit status is 0 if nothing differs, 1 if something does, 2 if it cannot be told.',
+    'Compare the registry at two positions of one log, or in two replicas. For replicas, also compare the values position by position. Exit status: 0 if nothing differs, 1 if something does, 2 on an error.',
   flags,
   positionals: [
     {
       name: 'A',
       required: true,
-      help: 'A position of the log of --work_dir or --path; or a work_dir or log directory, with @POSITION or, without it, at its end.',
+      help: 'A position in the log of --work_dir or --path; or a work_dir or log directory, with an optional @POSITION (default: its end).',
     },
-    { name: 'B', required: true, help: 'The same, to compare it with.' },
+    { name: 'B', required: true, help: 'The other side, in the same form.' },
   ],
   examples: [
     'mesos-log diff --work_dir=/var/lib/mesos 17 42',
@@ -85,8 +85,7 @@ function checkSides(values: Values, sides: readonly string[]): readonly string[]
   if (work_dir !== undefined && path !== undefined)
     return ["Only one of '--work_dir' and '--path' can be given."]
   const here = work_dir !== undefined || path !== undefined
-  if (sides.some(isPosition) && !here)
-    return ["A position needs the log it is of: give '--work_dir' or '--path'."]
+  if (sides.some(isPosition) && !here) return ["A position requires '--work_dir' or '--path'."]
   return []
 }
 

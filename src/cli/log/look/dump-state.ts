@@ -9,13 +9,13 @@ import { checkWhere, directoryOf, look, position, refuseDamage, where } from '..
 
 const flags = defineFlags({
   ...where,
-  at: position('Position after which the registry is shown; without it, the last one.'),
+  at: position('Position at which the registry is shown. Default: the last one.'),
 })
 
 export const dumpStateCommand: Command<typeof flags> = {
   name: 'mesos-log dump-state',
   summary:
-    'Prints the registry as it was after a position, as JSON: agents, those that were unreachable or gone, and the master.',
+    'Print the registry at a position, as JSON: admitted, unreachable and gone agents, and the master.',
   flags,
   examples: ['mesos-log dump-state --work_dir=/var/lib/mesos --at=17'],
   check: checkWhere,

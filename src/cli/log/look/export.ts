@@ -20,7 +20,7 @@ const flags = defineFlags({
   from: position('First position to export.'),
   to: position('Last position to export.'),
   output: flag.path({
-    help: 'File to write to, instead of standard output. It is replaced if it is there.',
+    help: 'File to write to, instead of standard output. An existing file is replaced.',
     example: 'log.jsonl',
   }),
 })
@@ -28,7 +28,7 @@ const flags = defineFlags({
 export const exportCommand: Command<typeof flags> = {
   name: 'mesos-log export',
   summary:
-    'Writes a log as JSON lines: first one that describes the log, then one for each entry, with the operations on the registry decoded.',
+    'Export a log as JSON lines: a header that describes the log, then one line per entry, with registry operations decoded.',
   flags,
   examples: ['mesos-log export --work_dir=/var/lib/mesos | jq \'select(.type == "APPEND")\''],
   check: values => [...checkWhere(values), ...checkRange(values)],

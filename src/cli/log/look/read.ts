@@ -22,7 +22,7 @@ const flags = defineFlags({
   from: position('First position to show.'),
   to: position('Last position to show.'),
   timeout: flag.duration({
-    help: 'How long reading may take; after that the command fails.',
+    help: 'Timeout, after which the command fails.',
     default: minutes(1),
     min: 1,
   }),
@@ -32,7 +32,7 @@ const flags = defineFlags({
 export const readCommand: Command<typeof flags> = {
   name: 'mesos-log read',
   summary:
-    'Prints the entries of a log: what was promised and written at each position, and whether it is known to be chosen.',
+    'Print the entries of a log: what was promised and written at each position, and whether it is known to be chosen.',
   flags,
   examples: ['mesos-log read --work_dir=/var/lib/mesos --from=10 --to=20'],
   check: values => [...checkWhere(values), ...checkRange(values)],

@@ -19,10 +19,10 @@ import {
 
 const flags = defineFlags({
   ...where,
-  from: position('First position to show. What was before is replayed, but not shown.'),
+  from: position('First position to show. Earlier positions are replayed, but not shown.'),
   to: position('Last position to replay.'),
   grep: flag.string({
-    help: 'Show only operations in whose text this JavaScript regular expression is found.',
+    help: 'Show only operations that match this JavaScript regular expression.',
     example: 'S17|elected',
     validate: whyNoPattern,
   }),
@@ -37,8 +37,7 @@ const flags = defineFlags({
 
 export const replayCommand: Command<typeof flags> = {
   name: 'mesos-log replay',
-  summary:
-    'Prints each operation on the registry: its position, when it was, who caused it, and what it changed.',
+  summary: 'Print each operation on the registry: its position, time, cause and changes.',
   flags,
   examples: [
     'mesos-log replay --work_dir=/var/lib/mesos',
@@ -50,7 +49,7 @@ export const replayCommand: Command<typeof flags> = {
     ...checkRange(values),
     ...(['from', 'grep', 'json'] as const)
       .filter(name => values.serve !== undefined && values[name])
-      .map(name => `Flag '--${name}' is for printing, and means nothing with '--serve'.`),
+      .map(name => `Flag '--${name}' cannot be used with '--serve'.`),
   ],
   run: async values => {
     const { from = 0, to = Number.MAX_SAFE_INTEGER, grep, serve } = values
@@ -71,7 +70,7 @@ export const replayCommand: Command<typeof flags> = {
     }
     await lines.end()
     refuseDamage(view)
-    if (count === 0) process.stderr.write('mesos-log: no operation of a registry is in this log.\n')
+    if (count === 0) process.stderr.write('mesos-log: this log contains no registry operations.\n')
     return 0
   },
 }

@@ -12,7 +12,7 @@ export function segmentLine(segment: SegmentSurvey, damages: readonly Fault[]): 
     damage !== undefined
       ? `DAMAGED at byte ${damage.offset}`
       : tornBytes > 0
-        ? `whole up to byte ${validBytes}`
+        ? `intact up to byte ${validBytes}`
         : 'whole'
   return [
     basename(file),

@@ -1,4 +1,4 @@
-// mesos-log stat: prints a log in numbers.
+// mesos-log stat: prints statistics of a log.
 
 import { defineFlags } from '../../../base/flags.ts'
 import { type LogEntry, surveyLog } from '../../../log/log.ts'
@@ -13,7 +13,7 @@ const flags = defineFlags({ ...where, json: json('One JSON object.') })
 export const statCommand: Command<typeof flags> = {
   name: 'mesos-log stat',
   summary:
-    'Prints a log in numbers: its positions, what its replica promised, its files, and how many operations of each kind are in it.',
+    "Print statistics of a log: positions, the replica's promise, files, and the number of operations of each kind.",
   flags,
   examples: ['mesos-log stat --work_dir=/var/lib/mesos'],
   check: checkWhere,

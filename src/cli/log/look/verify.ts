@@ -21,7 +21,7 @@ interface Problem extends Partial<Fault> {
 export const verifyCommand: Command<typeof flags> = {
   name: 'mesos-log verify',
   summary:
-    'Reads every byte of a log, and says what is wrong: damage, with file and byte; records that no replica may write; positions that are missing; a registry that cannot be replayed. The exit status is 1 if anything is.',
+    'Check every byte of a log, and report damage (with file and offset), invalid records, missing positions, and a registry that cannot be replayed. The exit status is 1 if there is a problem.',
   flags,
   examples: ['mesos-log verify --work_dir=/var/lib/mesos'],
   check: checkWhere,
@@ -57,7 +57,7 @@ export const verifyCommand: Command<typeof flags> = {
       } else if (foreign) await lines.print('registry: none; the log holds something else')
       for (const { cutBytes, file, offset } of warnings)
         await lines.print(
-          `not complete: ${formatBytes(cutBytes)} from byte ${offset} of ${file}; of no meaning, since never acknowledged`,
+          `incomplete write: ${formatBytes(cutBytes)} from byte ${offset} of ${file}; harmless, since it was never acknowledged`,
         )
       for (const { message } of problems) await lines.print(`PROBLEM: ${message}`)
       await lines.print(

@@ -59,7 +59,7 @@ export class History {
     try {
       for await (const placed of registryEntries(entries)) builder.add(placed)
       if (builder.positions.length === 0)
-        throw new UserError('not_found', 'No operation of a registry is in this log.')
+        throw new UserError('not_found', 'This log contains no registry operations.')
       return new History(builder)
     } catch (error) {
       builder.spill.close()

@@ -11,5 +11,5 @@ export function parseListen(text: string): { readonly ip: string; readonly port:
 export function listenProblem(text: string): string | undefined {
   if (!/^.*:\d{1,5}$/.test(text)) return `'${text}' is not an address, such as 127.0.0.1:8080`
   const { ip, port } = parseListen(text)
-  return validateIp(ip) ?? (port > 65_535 ? `there is no port ${port}` : undefined)
+  return validateIp(ip) ?? (port > 65_535 ? `invalid port ${port}` : undefined)
 }

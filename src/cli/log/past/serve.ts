@@ -38,7 +38,7 @@ export async function servePast(
   const bound = await server.listen(ip, port).catch((error: unknown) => {
     throw new UserError(
       'address_in_use',
-      `Flag '--serve': ${listen} cannot be listened on: ${messageOf(error)}.`,
+      `Flag '--serve': failed to listen on ${listen}: ${messageOf(error)}.`,
       { hint: 'Choose another address or port; with --serve alone any free port is taken.' },
     )
   })

@@ -71,7 +71,7 @@ class Holes {
     for (const [first, last] of joined(this.#open)) {
       const which = first === last ? `position ${first} is` : `positions ${first} to ${last} are`
       this.problems.push(
-        `${which} missing though position ${position} is known to be chosen (a replica that was away has such a hole until ` +
+        `${which} missing though position ${position} is known to be chosen (a replica that was down has such a hole until ` +
           `it has caught up; the only replica of a log never has)`,
       )
     }
@@ -107,7 +107,7 @@ class RegistryCheck {
     const entry = found.bytes && registryEntry(found.bytes)
     if (!entry) {
       this.foreign++
-      if (this.begun) this.#problem(position, 'it is no entry of a registry')
+      if (this.begun) this.#problem(position, 'it is not a registry entry')
       return
     }
     if (!this.begun && !entry.snapshot && entry.sequence !== 0) return

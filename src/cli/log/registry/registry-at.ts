@@ -49,11 +49,9 @@ export async function registryAt(
   }
   if (last) return { position, ...last, sequence: replay.sequence, replay }
   for await (const first of registryEntries(view.entries())) {
-    const what = first.entry.snapshot
-      ? 'the oldest snapshot that is still there'
-      : 'its first entry'
-    const why = `nothing is known of the registry before position ${first.position}, where ${what} stands.`
+    const what = first.entry.snapshot ? 'the oldest remaining snapshot' : 'its first entry'
+    const why = `the registry is unknown before position ${first.position}, which holds ${what}.`
     return { none: false, why }
   }
-  return { none: true, why: 'no operation of a registry is in it.' }
+  return { none: true, why: 'the log contains no registry operations.' }
 }

@@ -106,7 +106,7 @@ export function* stepsOf(state: Replay, placed: PlacedEntry): Generator<Step> {
       throw new UserError(
         'data_damaged',
         `Position ${position}: ${operation.type} does not fit the registry as it was then: ${error.message}.`,
-        { hint: '"mesos-log verify" tells what is wrong with the log.' },
+        { hint: "Run 'mesos-log verify' for details." },
       )
     }
     yield step(operation, changesBetween(before, partOf(state.registry, operation)))

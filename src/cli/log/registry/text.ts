@@ -59,10 +59,10 @@ function summaryOf(entry: LogEntry): string {
       return membership ? `members ${membership.version}: ${membership.members.join(', ')}` : ''
     }
     case 'TRUNCATE':
-      return `positions below ${entry.to} are given up`
+      return `positions below ${entry.to} are truncated`
     case 'APPEND': {
       const content = entry.bytes && registryEntry(entry.bytes)
-      if (!content) return 'no entry of a registry'
+      if (!content) return 'not a registry entry'
       const parts = (content.operations ?? []).map(describeOperation)
       if (content.snapshot) {
         const { agents, unreachable, gone } = content.snapshot

@@ -9,12 +9,12 @@ import { withinTime } from '../time-limit.ts'
 
 const flags = defineFlags({
   path: flag.path({
-    help: 'The directory of the log. It is made if it is missing.',
+    help: 'The directory of the log. It is created if it is missing.',
     required: true,
     example: '/var/lib/mesos/replicated_log',
   }),
   timeout: flag.duration({
-    help: 'How long it may take; after that the command fails.',
+    help: 'Timeout, after which the command fails.',
     default: minutes(1),
     min: 1,
   }),
@@ -23,7 +23,7 @@ const flags = defineFlags({
 export const initializeCommand: Command<typeof flags> = {
   name: 'mesos-log initialize',
   summary:
-    'Makes an empty replica one that votes, for a log that may not start by itself (mesos-log replica --no-initialize). To be run once for each replica of a new log. Fails if the log is not empty.',
+    'Initialize an empty replica so that it votes, for a log without automatic initialization (mesos-log replica --no-initialize). Run it once for each replica of a new log. Fails if the log is not empty.',
   flags,
   examples: ['mesos-log initialize --path=/var/lib/mesos/replicated_log'],
   run: ({ path, timeout }) =>

@@ -19,44 +19,44 @@ export function memberFlags(port: number) {
   return {
     path: flag.path({
       group: 'Log',
-      help: "The directory of this process' replica. It is made if it is missing.",
+      help: "The directory of this process' replica. It is created if it is missing.",
       required: true,
       example: '/var/lib/mesos/replicated_log',
     }),
     replicas: flag.string({
       group: 'Log',
-      help: 'All replicas of the log, this process among them, by the addresses that they advertise. Without it this one is alone.',
+      help: 'Advertised addresses of all replicas, including this process. Default: this is the only replica.',
       example: '10.0.0.1:5050,10.0.0.2:5050,10.0.0.3:5050',
       validate: text =>
         masterAddresses(text)
           ? undefined
-          : 'expected addresses of replicas, each once, with commas between',
+          : 'expected a comma-separated list of distinct replica addresses',
     }),
     servers: flag.string({
       group: 'Log',
-      help: 'Servers of ZooKeeper, in which the replicas enter themselves, instead of --replicas. With --znode and --quorum.',
+      help: 'ZooKeeper servers in which the replicas register, instead of --replicas. Requires --znode and --quorum.',
       example: '10.0.0.1:2181,10.0.0.2:2181',
     }),
     znode: flag.string({
       group: 'Log',
-      help: 'The node of ZooKeeper under which they do.',
+      help: 'ZooKeeper node under which the replicas register.',
       example: '/log',
     }),
     quorum: flag.integer({
       group: 'Log',
       min: 1,
-      help: 'How many replicas must have an entry on disk: more than half of all, which is the default with --replicas.',
+      help: 'Number of replicas that must store an entry: a majority, which is the default with --replicas.',
     }),
     initialize: flag.boolean({
       group: 'Log',
       default: true,
-      help: "Whether replicas that are all empty start a new log by themselves. If not, each needs 'mesos-log initialize' first.",
+      help: "Start a new log automatically if all replicas are empty. Otherwise each needs 'mesos-log initialize' first.",
     }),
     ...addressFlags({
       server: 'replica',
       port,
       portHelp: 'Port to listen on. 0: any free one.',
-      hostnameHelp: 'Name by which tools reach this process.',
+      hostnameHelp: 'Hostname under which tools reach this process.',
     }),
     ...processTrustFlags,
     ...httpFlags,
@@ -73,7 +73,7 @@ export function checkMembers(values: Values): readonly string[] {
   const majority = majorityOf(size)
   if (quorum === undefined || (quorum >= majority && quorum <= size)) return []
   return [
-    `Flag '--quorum': ${quorum} of ${size} replicas cannot be; it must be from ${majority} to ${size}, and ${majority} is what is used without it.`,
+    `Flag '--quorum': ${quorum} is invalid for ${size} replicas; it must be from ${majority} to ${size} (default ${majority}).`,
   ]
 }
 
@@ -83,9 +83,7 @@ const sizeOf = (replicas: string | undefined): number =>
 function problemsWithServers({ replicas, quorum, servers, znode }: Values): string[] {
   const problems: string[] = []
   if (replicas !== undefined)
-    problems.push(
-      "Flags '--servers' and '--replicas' are two ways to the same: leave out one of them.",
-    )
+    problems.push("Flags '--servers' and '--replicas' are mutually exclusive.")
   if (servers === undefined) problems.push("Flag '--servers' is required with '--znode'.")
   if (znode === undefined) problems.push("Flag '--znode' is required with '--servers'.")
   if (quorum === undefined) problems.push("Flag '--quorum' is required with '--servers'.")

@@ -25,9 +25,9 @@ const address = (help: string) =>
 const flags = defineFlags({
   master: masterFlag,
   add: address(
-    'A master that is to be one more. It runs already, with an empty work_dir and with itself in its list --masters. It is caught up before it is added.',
+    'Master to add. It must be running, with an empty work_dir and with itself in --masters. It catches up before it is added.',
   ),
-  remove: address('A master that is to be one no more. It may be dead. The leading one cannot be.'),
+  remove: address('Master to remove. It may be down, but must not be the leader.'),
   json: flag.boolean({ help: 'Print JSON.', default: false }),
   ...trustFlags,
 })
@@ -39,7 +39,7 @@ const CHANGE_LIMIT_MS = seconds(40)
 export const membersCommand: Command<typeof flags> = {
   name: 'mesos-log members',
   summary:
-    'Prints which masters keep the registry together, with --add or --remove after that was changed. A quorum is more than half of them. A master is replaced by adding the new one and removing the old one.',
+    'List the masters that replicate the registry, after applying --add or --remove. A quorum is a majority of them. To replace a master, add the new one and then remove the old one.',
   flags,
   examples: [
     'mesos-log members --master=10.0.0.1:5050,10.0.0.2:5050,10.0.0.3:5050',
@@ -61,7 +61,7 @@ export const membersCommand: Command<typeof flags> = {
       if (change) {
         await changeMembers(leader, change)
         process.stderr.write(
-          'Start all masters with these in --masters from now on: one that has lost its disk knows the others only from there.\n',
+          'From now on, start all masters with this list in --masters: a master that has lost its disk has no other way to find the others.\n',
         )
       }
       const at = await leaderAddress(master)
@@ -96,8 +96,8 @@ async function changeMembers(
       case 'unknown':
         throw new UserError(
           'conflict',
-          'The leading master lost its leadership on the way: the change may have been made, or not.',
-          { hint: 'Look with "mesos-log members", and try again.' },
+          'The master lost its leadership during the request: the change may or may not have been made.',
+          { hint: "Check with 'mesos-log members', and retry if needed." },
         )
       case 'catching up': {
         const now = `catching up: ${result.learnedBelow} of ${result.of} positions`

@@ -10,27 +10,27 @@ import { withinTime } from '../time-limit.ts'
 
 const flags = defineFlags({
   path: flag.path({
-    help: 'The directory of the log, which no process uses now.',
+    help: 'Directory of the log, which must not be in use.',
     required: true,
     example: '/var/lib/mesos/replicated_log',
   }),
   masters: flag.string({
-    help: 'The addresses of all masters from now on, as --masters of mesos-master will have them: as many as before.',
+    help: 'New addresses of all masters, as in --masters of mesos-master. Their number must not change.',
     required: true,
     example: '10.0.1.1:5050,10.0.1.2:5050,10.0.1.3:5050',
     validate: text =>
       masterAddresses(text)
         ? undefined
-        : 'expected addresses of masters, each once, with commas between',
+        : 'expected a comma-separated list of distinct master addresses',
   }),
   self: flag.string({
-    help: 'Which of them is the master of this directory.',
+    help: 'New address of the master that owns this directory.',
     required: true,
     example: '10.0.1.1:5050',
     validate: text => (masterAddresses(text)?.length === 1 ? undefined : 'expected one address'),
   }),
   timeout: flag.duration({
-    help: 'How long it may take; after that the command fails.',
+    help: 'Timeout, after which the command fails.',
     default: minutes(1),
     min: 1,
   }),
@@ -39,12 +39,12 @@ const flags = defineFlags({
 export const relocateCommand: Command<typeof flags> = {
   name: 'mesos-log relocate',
   summary:
-    'Says to a log that stands still that its masters have other addresses now. To be run once for each of them. A master refuses a log that was moved without it, since it cannot know whether the log is a copy, or another one.',
+    'Record new addresses of the masters in a stopped log. Run it once for each master. Without it a master rejects a moved log, since the log could be a copy or belong to another cluster.',
   flags,
   check: ({ masters, self }) =>
     masterAddresses(masters)?.includes(masterAddresses(self)?.[0] ?? '')
       ? []
-      : [`Flag '--self': ${self} is none of --masters.`],
+      : [`Flag '--self': ${self} is not in --masters.`],
   examples: [
     'mesos-log relocate --path=/var/lib/mesos/replicated_log --masters=10.0.1.1:5050,10.0.1.2:5050,10.0.1.3:5050 --self=10.0.1.1:5050',
   ],

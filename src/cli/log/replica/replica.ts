@@ -10,7 +10,7 @@ const flags = defineFlags(memberFlags(5050))
 export const replicaCommand: Command<typeof flags> = {
   name: 'mesos-log replica',
   summary:
-    'Runs a replica of a log until it is told to end: it votes, and learns what is chosen. Who writes is elected among those who want to.',
+    'Run a replica of a log until it is stopped. It votes and learns chosen values, but does not write.',
   flags,
   examples: [
     'mesos-log replica --path=/var/lib/log --ip=10.0.0.1 --replicas=10.0.0.1:5050,10.0.0.2:5050,10.0.0.3:5050',
@@ -25,7 +25,7 @@ export const replicaCommand: Command<typeof flags> = {
       // After a disk failure the replica no longer votes, so its process is useless.
       void log.closed.then(() => {
         if (ending) return
-        logger.error('the log has ended, and this process with it')
+        logger.error('the log has stopped; exiting')
         end('failure')
       })
       return () => {
