@@ -29,7 +29,7 @@ import { LocalReplica, type ReadResult } from './replica/local.ts'
 import { logGauges } from './metrics.ts'
 import { Members } from './members/members.ts'
 import { Network, REPLICA_ID } from './members/network.ts'
-import { standings } from './members/reach.ts'
+import { standings } from './members/status.ts'
 import { isSafeQuorum, majorityOf } from './members/quorum.ts'
 import { type Change, reconfigure } from './consensus/reconfigure.ts'
 import { recover } from './consensus/recover.ts'
@@ -45,7 +45,7 @@ export { copyLog, type Copied } from './replica/copy.ts'
 export { initializeReplica } from './replica/initialize.ts'
 export type { Entry } from './replica/local.ts'
 export { Members } from './members/members.ts'
-export type { MemberStanding, Standing } from './members/reach.ts'
+export type { MemberStatus as MemberStanding, Standing } from './members/status.ts'
 export {
   type LogEntry,
   type LogView,
@@ -75,7 +75,7 @@ export { Writer } from './writer.ts'
 const STARTS_OVER =
   'The log was moved to the directory "damaged"; this replica votes again after it has recovered from the others.'
 
-const COMPLAINT_MS = 30_000
+const WARNING_INTERVAL_MS = 30_000
 
 /** A term that no election has. */
 const NOT_ELECTED = { term: -1 }
@@ -107,7 +107,7 @@ export class Log extends Actor {
   readonly #members: Members
   readonly #recovered: Deferred<void> = deferred()
   readonly #closed: Deferred<void> = deferred()
-  readonly #complain = rateLimited(() => this.clock.now(), COMPLAINT_MS)
+  readonly #warn = rateLimited(() => this.clock.now(), WARNING_INTERVAL_MS)
   #isRecovered = false
   #isChanging = false
   #leads = (): boolean => false
@@ -320,7 +320,7 @@ export class Log extends Actor {
           return NOT_ELECTED
         case 'no quorum': {
           const term = coordinator.term
-          this.#complain(repeats =>
+          this.#warn(repeats =>
             this.log.info(repeats, 'no quorum of replicas has responded; retrying the election'),
           )
           await backOff(this.#host!)

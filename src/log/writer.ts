@@ -10,7 +10,7 @@ import { MAX_POSITIONS, type Position } from '../messages/log.ts'
 import type { LogRef } from './service.ts'
 
 /** The records of one request. */
-interface Gathering {
+interface PendingBatch {
   readonly term: number
   readonly records: Uint8Array<ArrayBuffer>[]
   bytes: number
@@ -21,7 +21,7 @@ interface Gathering {
 }
 
 /** A request takes no more records when it has this many bytes. */
-const GATHERED_BYTES = 256 * 1024
+const MAX_BATCH_BYTES = 256 * 1024
 
 /** The largest record. With the other records of its request it must fit into one message. */
 export const MAX_RECORD_BYTES = DEFAULT_LIMITS.maxMessageBytes - 1024 * 1024
@@ -31,7 +31,7 @@ export class Writer {
   readonly #log: LogRef
   /** The term of the election that `start` won. If it won none, the log writes nothing under this term. */
   #term: number | undefined
-  #gathering: Gathering | undefined
+  #gathering: PendingBatch | undefined
 
   /** `log`: a reference made by the actor that writes. */
   constructor(log: LogRef) {
@@ -71,13 +71,13 @@ export class Writer {
   }
 
   /** Adds a record to the request that is sent at the end of this turn. */
-  #gather(bytes: Uint8Array<ArrayBuffer>): Gathering {
+  #gather(bytes: Uint8Array<ArrayBuffer>): PendingBatch {
     const term = this.#started()
     let gathering = this.#gathering
     if (
       gathering &&
       (gathering.term !== term ||
-        gathering.bytes >= GATHERED_BYTES ||
+        gathering.bytes >= MAX_BATCH_BYTES ||
         gathering.records.length === MAX_POSITIONS)
     ) {
       gathering.send()
@@ -89,7 +89,7 @@ export class Writer {
     return gathering
   }
 
-  #open(term: number): Gathering {
+  #open(term: number): PendingBatch {
     const records: Uint8Array<ArrayBuffer>[] = []
     const written = deferred<Position | undefined>()
     const send = (): void => {

@@ -11,13 +11,13 @@ import {
   type ElectionOptions,
   LogElection,
 } from '../../src/log/election/election.ts'
-import { Grants, type LeaseAnswer } from '../../src/log/election/lease.ts'
+import { Grants, type LeaseResponse } from '../../src/log/election/lease.ts'
 import { World } from '../../src/sim/world.ts'
 
 const [A, B, C, STRANGER] = ['a:1', 'b:1', 'c:1', 's:1']
 
 class Other extends Actor {
-  answer: LeaseAnswer = { type: 'held', leftMs: 1 }
+  answer: LeaseResponse = { type: 'held', leftMs: 1 }
   /** The times at which it was asked for the lease, and told to release it. */
   readonly asked: number[] = []
   readonly released: number[] = []

@@ -3,8 +3,8 @@
 import t from 'tap'
 import { addressOf, type Pid, pid } from '../../src/actors/pid.ts'
 import { AskError } from '../../src/actors/protocol.ts'
-import { Network, REPLICA_ID, silenced } from '../../src/log/members/network.ts'
-import { standings } from '../../src/log/members/reach.ts'
+import { Network, REPLICA_ID, orUndefined } from '../../src/log/members/network.ts'
+import { standings } from '../../src/log/members/status.ts'
 import { Members } from '../../src/log/members/members.ts'
 import { ensembleOf, isSafeQuorum, majorityOf } from '../../src/log/members/quorum.ts'
 import { scripted, type Scripted } from './scripted.ts'
@@ -87,9 +87,9 @@ t.test('a message goes to all members, or to all except one', async t => {
 })
 
 t.test('only a missing answer is no error', async t => {
-  t.equal(await silenced(Promise.resolve(1)), 1)
-  t.equal(await silenced(Promise.reject(new AskError('TIMEOUT', 'late'))), undefined)
-  await t.rejects(silenced(Promise.reject(new Error('a bug'))), { message: 'a bug' })
+  t.equal(await orUndefined(Promise.resolve(1)), 1)
+  t.equal(await orUndefined(Promise.reject(new AskError('TIMEOUT', 'late'))), undefined)
+  await t.rejects(orUndefined(Promise.reject(new Error('a bug'))), { message: 'a bug' })
 })
 
 t.test('the standing of each member', async t => {

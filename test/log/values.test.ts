@@ -6,7 +6,7 @@ import { appendOf, DamagedLogError, type ReplicaRecord } from '../../src/log/dis
 import { logGauges } from '../../src/log/metrics.ts'
 import { Acceptor } from '../../src/log/replica/acceptor.ts'
 import { Backlog } from '../../src/log/replica/backlog.ts'
-import { Inquiry } from '../../src/log/replica/inquiry.ts'
+import { MemberDiscovery } from '../../src/log/replica/member-discovery.ts'
 import { learnedFrom } from '../../src/log/replica/learned.ts'
 import { Values } from '../../src/log/replica/values.ts'
 import { MAX_POSITIONS, type Position } from '../../src/messages/log.ts'
@@ -189,7 +189,7 @@ t.test('members are asked once a second who the members are', async t => {
   const adopted: unknown[] = []
   const copies: string[] = []
   let now = 0
-  const inquiry = new Inquiry({
+  const inquiry = new MemberDiscovery({
     id: () => 'mine',
     nowMs: () => now,
     others: () => others.map(({ ref }) => ref),

@@ -20,28 +20,31 @@ const sub = <F extends Flags>(summary: string, load: () => Promise<Command<F>>):
 const COMMANDS: Readonly<Record<string, SubCommand>> = {
   read: sub(
     'Print the entries: what is promised, written and chosen at each position.',
-    async () => (await import('./look/read.ts')).readCommand,
+    async () => (await import('./inspect/read.ts')).readCommand,
   ),
   replay: sub(
     'Print the history of the registry, or show it in the dashboard (--serve).',
-    async () => (await import('./look/replay.ts')).replayCommand,
+    async () => (await import('./inspect/replay.ts')).replayCommand,
   ),
   verify: sub(
     'Check a log for damage, and report where it is.',
-    async () => (await import('./look/verify.ts')).verifyCommand,
+    async () => (await import('./inspect/verify.ts')).verifyCommand,
   ),
-  stat: sub('Print statistics of a log.', async () => (await import('./look/stat.ts')).statCommand),
+  stat: sub(
+    'Print statistics of a log.',
+    async () => (await import('./inspect/stat.ts')).statCommand,
+  ),
   export: sub(
     'Export a log as JSON lines.',
-    async () => (await import('./look/export.ts')).exportCommand,
+    async () => (await import('./inspect/export.ts')).exportCommand,
   ),
   'dump-state': sub(
     'Print the registry at a position, as JSON.',
-    async () => (await import('./look/dump-state.ts')).dumpStateCommand,
+    async () => (await import('./inspect/dump-state.ts')).dumpStateCommand,
   ),
   diff: sub(
     'Compare two positions, or two replicas.',
-    async () => (await import('./look/diff.ts')).diffCommand,
+    async () => (await import('./inspect/diff.ts')).diffCommand,
   ),
   backup: sub(
     'Back up the registry of a stopped or running master.',

@@ -7,7 +7,7 @@ import { dirname, join, resolve } from 'node:path'
  * Runs `work`, which writes into `directory`. When run as root, it then gives all files there to the directory's previous owner, or to the
  * owner of its parent if the directory was missing. So a master that runs as that user can still use the log.
  */
-export async function keepingOwner<T>(directory: string, work: () => Promise<T>): Promise<T> {
+export async function preservingOwner<T>(directory: string, work: () => Promise<T>): Promise<T> {
   const path = resolve(directory)
   const before = existsSync(path) ? path : dirname(path)
   const owner = process.getuid?.() === 0 && existsSync(before) ? statSync(before) : undefined

@@ -7,7 +7,7 @@ import { copyFrom } from '../replica/fetch.ts'
 /** With fewer missing positions than this, no other replica is asked for what it has learned: they are filled at once. */
 const FEW = 16
 /** How many positions are filled at the same time. */
-const FILLED_AT_ONCE = 64
+const FILL_CONCURRENCY = 64
 
 /**
  * Learns all positions in [from, to] that the local replica has not learned. It copies those that other replicas have
@@ -26,7 +26,7 @@ export async function catchUp(
   // From the last position to the first: this way a TRUNCATE, or an answer that a position was truncated, is learned before the
   // positions that it makes unnecessary.
   for (let last = to; last >= from; ) {
-    const range = { from, to: last, limit: FILLED_AT_ONCE }
+    const range = { from, to: last, limit: FILL_CONCURRENCY }
     const missing = await host.local.ask('missing', range)
     if (missing.length === 0) break
     const filled = missing.map(position => fill(host, position, proposal, stopped, wants))

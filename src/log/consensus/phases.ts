@@ -16,7 +16,7 @@ import type {
   WriteRequest,
 } from '../../messages/log.ts'
 import type { LocalReplica } from '../replica/local.ts'
-import { type Network, type ReplicaRef, silenced } from '../members/network.ts'
+import { type Network, type ReplicaRef, orUndefined } from '../members/network.ts'
 import {
   chosen,
   type Collector,
@@ -81,7 +81,7 @@ export async function promisePhase(host: Host, request: PromiseRequest): Promise
   await host.network.watch(host.quorum)
   const collector = collectPromises(host.quorum, host.network.size)
   return askAll(host, collector, async member => {
-    return await silenced(member.ask('promise', request, { timeoutMs: host.timing.answerMs }))
+    return await orUndefined(member.ask('promise', request, { timeoutMs: host.timing.answerMs }))
   })
 }
 
@@ -103,7 +103,7 @@ export async function writePhase(
   const collector = collectWrites(host.quorum, host.network.size)
   return askAll(host, collector, async (member, done) => {
     for (;;) {
-      const answer = await silenced(
+      const answer = await orUndefined(
         member.ask('write', request, { timeoutMs: host.timing.answerMs }),
       )
       const isIgnored = answer?.type === 'ignored'

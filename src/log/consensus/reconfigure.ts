@@ -14,13 +14,13 @@ import { backOff, type Host } from './phases.ts'
 import type { Coordinator } from './coordinator.ts'
 import type { ChangeResult } from '../../messages/log-membership.ts'
 import type { Members } from '../members/members.ts'
-import { REPLICA_ID, type ReplicaRef, silenced } from '../members/network.ts'
+import { REPLICA_ID, type ReplicaRef, orUndefined } from '../members/network.ts'
 import { majorityOf } from '../members/quorum.ts'
 
 export type Change = { readonly add: Address } | { readonly remove: Address }
 
 /** The longest time for which writes are blocked while members learn the last positions before a change. */
-const STANDSTILL_MS = 3_000
+const MAX_WRITE_PAUSE_MS = 3_000
 const ASK_MS = 1_000
 const RETRY_MS = 20
 
@@ -105,7 +105,7 @@ export async function reconfigure(context: Reconfiguring, change: Change): Promi
     // Another process may have led meanwhile, and changed the members: then `next` was made from outdated ones.
     isOvertaken = members.version !== version
     if (isOvertaken) return false
-    const endMs = context.nowMs() + STANDSTILL_MS
+    const endMs = context.nowMs() + MAX_WRITE_PAUSE_MS
     while (!isSettled && context.nowMs() < endMs) {
       const answers = await askSettled(context, next.members, below, guest)
       isSettled =
@@ -143,7 +143,9 @@ async function askSettled(
 ): Promise<Settled> {
   const answers = await Promise.all(
     members.map(member =>
-      silenced(connect(pid(REPLICA_ID, member)).ask('settled', { below }, { timeoutMs: ASK_MS })),
+      orUndefined(
+        connect(pid(REPLICA_ID, member)).ask('settled', { below }, { timeoutMs: ASK_MS }),
+      ),
     ),
   )
   const at = guest === undefined ? -1 : members.indexOf(guest)

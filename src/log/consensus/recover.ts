@@ -50,7 +50,7 @@ import type {
 import { copy } from './catchup.ts'
 import { claim } from './claim.ts'
 import { backOff, type Host } from './phases.ts'
-import { silenced } from '../members/network.ts'
+import { orUndefined } from '../members/network.ts'
 import { proposalAbove } from './proposer.ts'
 
 export type RecoverStep =
@@ -187,7 +187,7 @@ function askStatus(host: Host, collector: RecoverCollector): Promise<RecoverStep
     const { members } = host.network
     let open = members.length
     for (const member of members) {
-      silenced(member.ask('recover', {}, { timeoutMs: host.timing.answerMs }))
+      orUndefined(member.ask('recover', {}, { timeoutMs: host.timing.answerMs }))
         .then(async answer => {
           await adoptFrom(host, answer)
           const step = collector.add(member.pid, answer)

@@ -63,7 +63,7 @@ export class FileStorage implements Storage {
   #isSealed = false
   readonly #reads = new Set<Promise<unknown>>()
   /** Queue that runs truncations and index writes one after the other. Never rejects. */
-  #chores: Promise<unknown> = Promise.resolve()
+  #backgroundQueue: Promise<unknown> = Promise.resolve()
   readonly #commits: GroupCommit<StoredRecord>
 
   constructor(options: FileStorageOptions) {
@@ -285,7 +285,7 @@ export class FileStorage implements Storage {
     const segment = this.#segments.list.at(-2)
     if (!segment) return
     const index = this.#segments.indexOf(segment)
-    void this.#chore(async () => {
+    void this.#enqueueBackground(async () => {
       // The segment may have been removed meanwhile. If the disk has no room for the index, it is made when the log is
       // next opened.
       if (!this.#segments.list.includes(segment)) return
@@ -293,10 +293,10 @@ export class FileStorage implements Storage {
     })
   }
 
-  #chore(run: () => Promise<void>): Promise<void> {
-    const chore = this.#chores.then(run)
-    this.#chores = chore.catch(() => {})
-    return chore
+  #enqueueBackground(run: () => Promise<void>): Promise<void> {
+    const task = this.#backgroundQueue.then(run)
+    this.#backgroundQueue = task.catch(() => {})
+    return task
   }
 
   // Reading
@@ -316,10 +316,10 @@ export class FileStorage implements Storage {
   truncate(begin: Position): Promise<void> {
     assert(this.#lock, 'the storage is open')
     this.#begin = Math.max(this.#begin, begin)
-    return this.#chore(() => this.#giveBack())
+    return this.#enqueueBackground(() => this.#freeSegments())
   }
 
-  async #giveBack(): Promise<void> {
+  async #freeSegments(): Promise<void> {
     const spare = this.#segments.spare(this.#begin, this.#retainBytes)
     const through = spare.at(-1)?.sequence
     if (through === undefined) return
@@ -363,7 +363,7 @@ export class FileStorage implements Storage {
       if (!this.#commits.failure) await this.seal()
     } finally {
       // No file may disappear after another process has opened the directory.
-      await this.#chores
+      await this.#backgroundQueue
       await Promise.allSettled(this.#reads)
       await this.#segments.close()
       this.#release()

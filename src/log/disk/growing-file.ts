@@ -5,7 +5,7 @@ import { scanSegment } from './segment.ts'
 import { DamagedLogError } from './storage.ts'
 
 /** The bytes of a file; undefined if it does not exist. */
-export async function readIfThere(file: string): Promise<Buffer | undefined> {
+export async function readIfExists(file: string): Promise<Buffer | undefined> {
   try {
     return await readFile(file)
   } catch (error) {

@@ -17,7 +17,7 @@ import {
 import { DamagedLogError } from './storage.ts'
 
 /** How many closed segments have their index in memory and their file open. */
-const KEPT = 4
+const MAX_CACHED_INDEXES = 4
 
 export class Segment {
   readonly sequence: number
@@ -176,7 +176,7 @@ export class Segments {
     // An index that could not be read is not kept. Whoever waits for it gets the error.
     index.catch(() => this.#indexes.delete(segment))
     for (const oldest of this.#indexes.keys()) {
-      if (this.#indexes.size <= KEPT) break
+      if (this.#indexes.size <= MAX_CACHED_INDEXES) break
       this.#indexes.delete(oldest)
       void this.closeFile(oldest)
     }

@@ -16,9 +16,9 @@ import type { ExitReason } from '../../actors/mailbox.ts'
 import { type Address, addressOf, type Pid, pid } from '../../actors/pid.ts'
 import { call, cast, protocol, type Ref, serve } from '../../actors/protocol.ts'
 import { seconds } from '../../base/duration.ts'
-import { candidacy, type Candidacy, Grants, type LeaseAnswer, validUntil } from './lease.ts'
+import { candidacy, type Candidacy, Grants, type LeaseResponse, validUntil } from './lease.ts'
 import { Members } from '../members/members.ts'
-import { silenced } from '../members/network.ts'
+import { orUndefined } from '../members/network.ts'
 import { majorityOf } from '../members/quorum.ts'
 
 export const ELECTION_ID = 'log-election(1)'
@@ -118,11 +118,11 @@ export class Election extends Actor {
 
   // Granting
 
-  #grant(request: { candidate: string; about: string; sure: boolean }, from: Pid): LeaseAnswer {
+  #grant(request: { candidate: string; about: string; sure: boolean }, from: Pid): LeaseResponse {
     if (!this.#isMember(from)) return { type: 'held', leftMs: this.#leaseMs }
     const answer = this.#grants.ask(request, this.clock.now())
     if (answer.type === 'granted') this.#watch(from)
-    this.#tell()
+    this.#notify()
     return answer
   }
 
@@ -148,7 +148,7 @@ export class Election extends Actor {
 
   #release(candidate: string): void {
     if (!this.#grants.release(candidate)) return
-    this.#tell()
+    this.#notify()
     if (this.#role === 'follower') this.#contendIn(this.#staggerMs())
   }
 
@@ -167,7 +167,7 @@ export class Election extends Actor {
   }
 
   /** Reports the leader, if it has changed. */
-  #tell(): void {
+  #notify(): void {
     const about = this.#grants.holder(this.clock.now())?.about
     if (about !== undefined) this.#failures = 0
     if (about === this.#known) return
@@ -190,7 +190,7 @@ export class Election extends Actor {
   }
 
   async #contend(): Promise<void> {
-    this.#tell()
+    this.#notify()
     if (this.#role !== 'follower') return
     const isAble = this.#o.able?.() ?? true
     if (!isAble || this.#grants.holder(this.clock.now()) || !this.#isMember(this.self))
@@ -212,13 +212,13 @@ export class Election extends Actor {
     const members = this.#members
     const quorum = majorityOf(members.length)
     const askedAtMs = this.clock.now()
-    const answers: (LeaseAnswer | undefined)[] = members.map(() => undefined)
+    const answers: (LeaseResponse | undefined)[] = members.map(() => undefined)
     const request = { candidate: this.#candidate, about, sure }
     return new Promise((resolve, reject) => {
       let open = answers.length
       for (const [i, member] of members.entries()) {
         const limit = { timeoutMs: this.#leaseMs / RENEWALS }
-        silenced(member.ask('lease', request, limit)).then(answer => {
+        orUndefined(member.ask('lease', request, limit)).then(answer => {
           answers[i] = answer
           open--
           const result = candidacy(answers, quorum)

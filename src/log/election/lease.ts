@@ -25,7 +25,7 @@ export interface LeaseRequest {
  * - `held`: another candidate has the lease, or may still have it, for `leftMs`.
  * - `fresh`: like `held`, but only because this member has just started. This member does not lead.
  */
-export type LeaseAnswer =
+export type LeaseResponse =
   | { readonly type: 'granted' }
   | { readonly type: 'held'; readonly leftMs: number }
   | { readonly type: 'fresh'; readonly leftMs: number }
@@ -52,7 +52,7 @@ export class Grants {
     return nowMs < this.#untilMs ? this.#holder : undefined
   }
 
-  ask({ candidate, about, sure }: LeaseRequest, nowMs: number): LeaseAnswer {
+  ask({ candidate, about, sure }: LeaseRequest, nowMs: number): LeaseResponse {
     const holder = this.holder(nowMs)
     if (holder && holder.candidate !== candidate) {
       return { type: 'held', leftMs: this.#untilMs - nowMs }
@@ -94,7 +94,7 @@ export type Candidacy =
 
 /** Result of all members' answers; undefined stands for a member that did not answer. */
 export function candidacy(
-  answers: readonly (LeaseAnswer | undefined)[],
+  answers: readonly (LeaseResponse | undefined)[],
   quorum: number,
 ): Candidacy {
   let granted = 0

@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { UserError } from '../../base/errors.ts'
 import type { Metadata, Position, Proposal, Value } from '../../messages/log.ts'
-import { readGrowing, readIfThere } from '../disk/growing-file.ts'
+import { readGrowing, readIfExists } from '../disk/growing-file.ts'
 import { checkNotPutAside, isMark } from '../disk/put-aside.ts'
 import type { StoredRecord } from '../disk/record.ts'
 import { scanSegment, segmentName, sequencesIn } from '../disk/segment.ts'
@@ -121,7 +121,7 @@ export async function viewLog(directory: string): Promise<LogView> {
     for (const sequence of sequences) {
       const file = join(directory, segmentName(sequence))
       const last = sequence === sequences.at(-1)
-      const bytes = await (last ? readGrowing(file, sequence) : readIfThere(file))
+      const bytes = await (last ? readGrowing(file, sequence) : readIfExists(file))
       // The running master has removed this segment since the directory was listed.
       if (!bytes && known.size === 0) continue
       const scan = chain.scan(file, bytes ?? Buffer.alloc(0), sequence, last, (records, offset) => {
@@ -145,7 +145,7 @@ export async function viewLog(directory: string): Promise<LogView> {
       if (position < from || position > to) continue
       const { promised, performed, learned, place } = known.get(position)!
       const value = place && (await segments.value(place))
-      if (value === GIVEN_BACK) continue
+      if (value === REMOVED) continue
       const truncated = position < begin
       yield {
         position,
@@ -209,7 +209,7 @@ async function listSegments(directory: string): Promise<readonly string[]> {
 }
 
 /** The position is truncated, and its segment was removed after `viewLog`. */
-const GIVEN_BACK = 'given back'
+const REMOVED = 'given back'
 
 /** Reads values. Keeps one segment in memory, because consecutive entries mostly lie in the same one. */
 class SegmentReader {
@@ -224,9 +224,9 @@ class SegmentReader {
     this.#lastSequence = lastSequence
   }
 
-  async value(place: NonNullable<Known['place']>): Promise<Value | typeof GIVEN_BACK> {
+  async value(place: NonNullable<Known['place']>): Promise<Value | typeof REMOVED> {
     if (this.#sequence !== place.sequence) await this.#load(place.sequence)
-    if (this.#isGone) return GIVEN_BACK
+    if (this.#isGone) return REMOVED
     const record = this.#batches.get(place.offset)?.[place.nth]
     if (record?.type === 'write') return record.value
     const file = join(this.#directory, segmentName(place.sequence))
@@ -235,7 +235,7 @@ class SegmentReader {
 
   async #load(sequence: number): Promise<void> {
     const file = join(this.#directory, segmentName(sequence))
-    const bytes = await readIfThere(file)
+    const bytes = await readIfExists(file)
     this.#batches.clear()
     this.#sequence = sequence
     // A master removes the oldest segments first: so this one was removed if the first one left is a later one.

@@ -4,7 +4,7 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Position } from '../../messages/log.ts'
-import { readGrowing, readIfThere } from '../disk/growing-file.ts'
+import { readGrowing, readIfExists } from '../disk/growing-file.ts'
 import { HistoryCheck } from './history-check.ts'
 import { checkNotPutAside } from '../disk/put-aside.ts'
 import type { StoredRecord } from '../disk/record.ts'
@@ -47,7 +47,7 @@ export interface LogSurvey {
   readonly breaches: readonly Fault[]
 }
 
-const MAX_BREACHES = 100
+const MAX_VIOLATIONS = 100
 
 /** Reads one segment at a time. Leaves out segments that the running master removes meanwhile. */
 export async function surveyLog(directory: string): Promise<LogSurvey> {
@@ -60,7 +60,7 @@ export async function surveyLog(directory: string): Promise<LogSurvey> {
   for (const [index, sequence] of sequences.entries()) {
     const file = join(directory, segmentName(sequence))
     const last = sequence === sequences.at(-1)
-    const bytes = await (last ? readGrowing(file, sequence) : readIfThere(file))
+    const bytes = await (last ? readGrowing(file, sequence) : readIfExists(file))
     if (!bytes) {
       check.missed()
       continue
@@ -79,7 +79,7 @@ export async function surveyLog(directory: string): Promise<LogSurvey> {
           if (record.type === 'write') places.set(record.position, { offset, length, nth })
         }
         for (const message of check.add(batch)) {
-          if (breaches.length < MAX_BREACHES) breaches.push({ file, offset, message })
+          if (breaches.length < MAX_VIOLATIONS) breaches.push({ file, offset, message })
         }
       },
     )
@@ -141,7 +141,7 @@ async function checkIndex(
   places: ReadonlyMap<Position, Place>,
 ): Promise<Fault[]> {
   const file = join(directory, indexName(sequence))
-  const bytes = await readIfThere(file)
+  const bytes = await readIfExists(file)
   const read = bytes && SegmentIndex.decode(bytes, sequence)
   if (!read) return []
   const wrong = (what: string): Fault[] => [

@@ -84,7 +84,7 @@ export class Network {
  * Resolves with undefined instead of an `AskError`. A missing answer is no error for a phase: it ends without a quorum
  * if too many are missing.
  */
-export async function silenced<T>(answer: Promise<T>): Promise<T | undefined> {
+export async function orUndefined<T>(answer: Promise<T>): Promise<T | undefined> {
   try {
     return await answer
   } catch (error) {

@@ -3,7 +3,7 @@
 import { type Logger, rateLimited } from '../../base/log.ts'
 import type { Storage } from '../disk/storage.ts'
 
-const COMPLAINT_MS = 30_000
+const WARNING_INTERVAL_MS = 30_000
 
 /** Services of the replica that its backlog uses. */
 export interface BacklogHost {
@@ -14,11 +14,11 @@ export interface BacklogHost {
 
 export class Backlog {
   readonly #host: BacklogHost
-  readonly #complain: ReturnType<typeof rateLimited>
+  readonly #warn: ReturnType<typeof rateLimited>
 
   constructor(host: BacklogHost) {
     this.#host = host
-    this.#complain = rateLimited(() => host.nowMs(), COMPLAINT_MS)
+    this.#warn = rateLimited(() => host.nowMs(), WARNING_INTERVAL_MS)
   }
 
   /**
@@ -29,7 +29,7 @@ export class Backlog {
   isFull(): boolean {
     const host = this.#host
     if (!host.storage.isBehind) return false
-    this.#complain(repeats =>
+    this.#warn(repeats =>
       host
         .log()
         .warn(

@@ -1,10 +1,10 @@
 // Asking another replica for the values that it has learned.
 
 import type { LearnedAction, Position } from '../../messages/log.ts'
-import { type ReplicaRef, silenced } from '../members/network.ts'
+import { type ReplicaRef, orUndefined } from '../members/network.ts'
 
 /** A replica that does not answer for this long is not asked for more. */
-const COPY_LIMIT_MS = 1_000
+const COPY_TIMEOUT_MS = 1_000
 
 /**
  * Copies learned values from another replica, from `begin` up to `to`, as long as each answer brings something new.
@@ -18,7 +18,7 @@ export async function copyFrom(
 ): Promise<void> {
   let from = begin
   while (from <= to) {
-    const answer = await silenced(other.ask('fetch', { from }, { timeoutMs: COPY_LIMIT_MS }))
+    const answer = await orUndefined(other.ask('fetch', { from }, { timeoutMs: COPY_TIMEOUT_MS }))
     if (!answer || answer.actions.length === 0) return
     const learnedBelow = await learn(answer.actions)
     if (learnedBelow <= from) return
@@ -34,7 +34,7 @@ export async function fetchOne(
   other: ReplicaRef,
   position: Position,
 ): Promise<LearnedAction | undefined> {
-  const limit = { timeoutMs: COPY_LIMIT_MS }
-  const answer = await silenced(other.ask('fetch', { from: position }, limit))
+  const limit = { timeoutMs: COPY_TIMEOUT_MS }
+  const answer = await orUndefined(other.ask('fetch', { from: position }, limit))
   return answer?.actions.find(action => action.position === position)
 }

@@ -9,9 +9,9 @@ import type { Values } from './values.ts'
  * An answer ends when it has this many bytes. It has one value at least, even if that is larger. So an answer is never
  * larger than a message may be.
  */
-const ANSWER_BYTES = 1024 * 1024
+const RESPONSE_BYTES = 1024 * 1024
 /** The size of a value is known only when it has been read. This limits how many of the largest are in memory at once. */
-const READ_AT_ONCE = 8
+const READ_CONCURRENCY = 8
 
 /** The learned values from a position on, as many as go into one answer. */
 export async function learnedFrom(
@@ -24,16 +24,20 @@ export async function learnedFrom(
   if (from < begin) actions.push(tombstone(begin - 1, membership))
   let bytes = 0
   const last = Math.min(end, from + MAX_POSITIONS - 1)
-  for (let at = Math.max(from, begin); at <= last && bytes < ANSWER_BYTES; at += READ_AT_ONCE) {
+  for (
+    let at = Math.max(from, begin);
+    at <= last && bytes < RESPONSE_BYTES;
+    at += READ_CONCURRENCY
+  ) {
     for (const action of await learnedIn(
       acceptor,
       values,
       at,
-      Math.min(last, at + READ_AT_ONCE - 1),
+      Math.min(last, at + READ_CONCURRENCY - 1),
     )) {
       const { value } = action.performed
       const more = value.type === 'APPEND' ? value.bytes.length : 0
-      if (bytes > 0 && bytes + more > ANSWER_BYTES) return actions
+      if (bytes > 0 && bytes + more > RESPONSE_BYTES) return actions
       bytes += more
       actions.push(action)
     }

@@ -28,7 +28,7 @@ import type { Acceptor, PromiseDecision } from './acceptor.ts'
 import { learnedAction, STRANGER } from './actions.ts'
 import { Backlog } from './backlog.ts'
 import { copyFrom } from './fetch.ts'
-import { Inquiry } from './inquiry.ts'
+import { MemberDiscovery } from './member-discovery.ts'
 import { learnedFrom } from './learned.ts'
 import { LocalReplica, type ReadResult } from './local.ts'
 import type { Members } from '../members/members.ts'
@@ -47,7 +47,7 @@ const FLUSH_NOTES_MS = 100
  * for.
  */
 const OVERTAKEN_MS = 100
-const COMPLAINT_MS = 30_000
+const WARNING_INTERVAL_MS = 30_000
 
 /** The same protocol for a log with one member: messages from other processes are refused. */
 const LogReplicaAlone = protocol('log.replica', LogReplica.entries, { local: true })
@@ -71,11 +71,11 @@ export class Replica extends Actor {
   readonly #members: Members
   readonly #values: Values
   readonly #backlog: Backlog
-  readonly #complain = rateLimited(() => this.clock.now(), COMPLAINT_MS)
+  readonly #warn = rateLimited(() => this.clock.now(), WARNING_INTERVAL_MS)
   #flushing = false
   #fetching = false
   #fetchDue = false
-  readonly #inquiry: Inquiry
+  readonly #discovery: MemberDiscovery
   /** A process that is catching up, to become a member. */
   #guest: Address | undefined
   readonly serves: readonly Served[]
@@ -90,17 +90,17 @@ export class Replica extends Actor {
     const sleep = (ms: number) => new Promise<void>(resolve => this.delay(ms, resolve))
     this.#backlog = new Backlog({ storage, log, nowMs })
     this.#values = new Values({ storage, log, others, sleep })
-    this.#inquiry = new Inquiry({
+    this.#discovery = new MemberDiscovery({
       id: () => storage.id,
       nowMs,
       others,
       adopt: membership => this.#adopt(membership),
       isCopy: other => this.#isCopy(other),
     })
-    this.serves = this.#conversations()
+    this.serves = this.#handlers()
   }
 
-  #conversations(): readonly Served[] {
+  #handlers(): readonly Served[] {
     return [
       // A log with one member hears no other process, not even one that claims to be this process.
       serve(this.#members.kind === 'alone' ? LogReplicaAlone : LogReplica, {
@@ -153,8 +153,8 @@ export class Replica extends Actor {
     // A crash may have left truncated segments.
     this.#truncate()
     this.#flushSoon()
-    this.#members.follow(() => this.dispatch(() => this.#inquiry.make()))
-    this.#inquiry.make()
+    this.#members.follow(() => this.dispatch(() => this.#discovery.make()))
+    this.#discovery.make()
   }
 
   #isGuest(from: Pid): boolean {
@@ -166,8 +166,8 @@ export class Replica extends Actor {
     // In this process only the log may ask.
     if (address === addressOf(this.self) ? from === this.#owner : this.#members.has(address))
       return true
-    this.#inquiry.make()
-    this.#complain(repeats =>
+    this.#discovery.make()
+    this.#warn(repeats =>
       this.log.warn({ from, ...repeats }, 'ignoring a request from a process that is not a member'),
     )
     return false
@@ -211,7 +211,7 @@ export class Replica extends Actor {
 
   async #adopt(membership: ChosenMembership): Promise<object> {
     await this.#persist(this.#acceptor.adopt(membership))
-    this.#tellMembers()
+    this.#notifyMembers()
     return {}
   }
 
@@ -246,7 +246,7 @@ export class Replica extends Actor {
 
   #chosen(chosen: Chosen, from: Pid): Promise<void> | void {
     if (!this.#isMember(from)) return
-    if ((chosen.membership ?? 0) > this.#members.version) this.#inquiry.make()
+    if ((chosen.membership ?? 0) > this.#members.version) this.#discovery.make()
     const missing = this.#takeChosen(chosen)
     const other = pid(REPLICA_ID, addressOf(from))
     if (missing) return this.#fetchFrom(other, chosen.to)
@@ -273,7 +273,7 @@ export class Replica extends Actor {
     if (records.length === 0) return
     this.#storage.note(records)
     this.#flushSoon()
-    this.#tellMembers()
+    this.#notifyMembers()
     if (this.#acceptor.begin > beganAt) this.#truncate()
   }
 
@@ -287,7 +287,7 @@ export class Replica extends Actor {
   }
 
   /** Passes the membership that the log has chosen to `Members`, which notifies its followers. */
-  #tellMembers(): void {
+  #notifyMembers(): void {
     const { membership } = this.#acceptor
     if (membership) this.#members.adopt(membership)
   }

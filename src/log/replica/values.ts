@@ -45,7 +45,7 @@ export class Values {
     try {
       return await this.#host.storage.read(position)
     } catch (error) {
-      if (error instanceof DamagedLogError) return this.#heal(position, error)
+      if (error instanceof DamagedLogError) return this.#repair(position, error)
       throw error
     }
   }
@@ -86,13 +86,13 @@ export class Values {
       return await this.#host.storage.read(position)
     } catch (error) {
       if (!(error instanceof DamagedLogError)) throw error
-      this.#heal(position, error).catch(() => {})
+      this.#repair(position, error).catch(() => {})
       return undefined
     }
   }
 
   /** Gets a damaged value from another replica and writes it again. The value is chosen, so all replicas have the same. */
-  async #heal(position: Position, damage: DamagedLogError): Promise<Written> {
+  async #repair(position: Position, damage: DamagedLogError): Promise<Written> {
     const host = this.#host
     host
       .log()

@@ -1,8 +1,8 @@
 // Faults in the entries of a log, and differences between two replicas of it.
 
 import t from 'tap'
-import { compareReplicas } from '../../../src/cli/log/look/replicas.ts'
-import { segmentLine, segmentsJson } from '../../../src/cli/log/look/segments-text.ts'
+import { compareReplicas } from '../../../src/cli/log/inspect/replicas.ts'
+import { segmentLine, segmentsJson } from '../../../src/cli/log/inspect/segments-text.ts'
 import { checkEntries } from '../../../src/cli/log/registry/checks.ts'
 import { registryAt } from '../../../src/cli/log/registry/registry-at.ts'
 import type { LogEntry, LogView, SegmentSurvey } from '../../../src/log/log.ts'

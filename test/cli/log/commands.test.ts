@@ -11,7 +11,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { verifyLog } from '../../../src/cli/log/look/verify.ts'
+import { verifyLog } from '../../../src/cli/log/inspect/verify.ts'
 import type { Operation } from '../../../src/master/registry/operations.ts'
 import type { ReplicaRecord } from '../../../src/log/disk/storage.ts'
 import { encodeEntry } from '../../../src/master/registry/entry.ts'

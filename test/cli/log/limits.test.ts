@@ -8,13 +8,13 @@ import { restoreCommand } from '../../../src/cli/log/backup/restore.ts'
 import { appendAll } from '../../../src/cli/log/benchmark/appends.ts'
 import { benchmarkCommand } from '../../../src/cli/log/benchmark/benchmark.ts'
 import { refuseRegistryIn } from '../../../src/cli/log/benchmark/no-registry.ts'
-import { diffCommand } from '../../../src/cli/log/look/diff.ts'
-import { dumpStateCommand } from '../../../src/cli/log/look/dump-state.ts'
-import { exportCommand } from '../../../src/cli/log/look/export.ts'
-import { readCommand } from '../../../src/cli/log/look/read.ts'
-import { replayCommand } from '../../../src/cli/log/look/replay.ts'
-import { statCommand } from '../../../src/cli/log/look/stat.ts'
-import { verifyCommand, verifyLog } from '../../../src/cli/log/look/verify.ts'
+import { diffCommand } from '../../../src/cli/log/inspect/diff.ts'
+import { dumpStateCommand } from '../../../src/cli/log/inspect/dump-state.ts'
+import { exportCommand } from '../../../src/cli/log/inspect/export.ts'
+import { readCommand } from '../../../src/cli/log/inspect/read.ts'
+import { replayCommand } from '../../../src/cli/log/inspect/replay.ts'
+import { statCommand } from '../../../src/cli/log/inspect/stat.ts'
+import { verifyCommand, verifyLog } from '../../../src/cli/log/inspect/verify.ts'
 import { History } from '../../../src/cli/log/past/history.ts'
 import { listenProblem } from '../../../src/cli/log/past/listen.ts'
 import { pastMoment } from '../../../src/cli/log/past/past-state.ts'
@@ -22,7 +22,7 @@ import { Spill } from '../../../src/cli/log/past/spill.ts'
 import { initializeCommand } from '../../../src/cli/log/replica/initialize.ts'
 import { relocateCommand } from '../../../src/cli/log/replica/relocate.ts'
 import { replicaCommand } from '../../../src/cli/log/replica/replica.ts'
-import { listing, look } from '../../../src/cli/log/where.ts'
+import { listing, openLog } from '../../../src/cli/log/location.ts'
 import { Writer } from '../../../src/log/log.ts'
 import { replace } from '../in-process.ts'
 import {
@@ -138,10 +138,10 @@ t.test('a log whose files change while it is read is read again, five times at m
   }
   t.strictSame(
     [
-      await count(look, whole, 99),
-      await count(look, damaged, 0),
-      await count(look, damaged, 2),
-      await count(look, damaged, 99),
+      await count(openLog, whole, 99),
+      await count(openLog, damaged, 0),
+      await count(openLog, damaged, 2),
+      await count(openLog, damaged, 99),
     ],
     [1, 2, 4, 9],
   )

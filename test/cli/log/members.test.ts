@@ -10,7 +10,7 @@ import { benchmarkCommand } from '../../../src/cli/log/benchmark/benchmark.ts'
 import { membersCommand } from '../../../src/cli/log/replica/members.ts'
 import { relocateCommand } from '../../../src/cli/log/replica/relocate.ts'
 import { replicaCommand } from '../../../src/cli/log/replica/replica.ts'
-import { withinTime } from '../../../src/cli/log/time-limit.ts'
+import { withTimeout } from '../../../src/cli/log/timeout.ts'
 import type { AnyCommand } from '../../../src/cli/shell/main.ts'
 import {
   type ChangeResult,
@@ -52,14 +52,14 @@ t.test('which flags of a replica go together', async t => {
 })
 
 t.test('work that takes too long is given up', async t => {
-  t.equal(await withinTime(60_000, 'It was not done', async () => 7), 7)
+  t.equal(await withTimeout(60_000, 'It was not done', async () => 7), 7)
   await t.rejects(
-    withinTime(60_000, '', () => Promise.reject(new Error('no'))),
+    withTimeout(60_000, '', () => Promise.reject(new Error('no'))),
     { message: 'no' },
   )
   withoutPauses(t)
   await t.rejects(
-    withinTime(2_000, 'It was not done', () => new Promise(() => {})),
+    withTimeout(2_000, 'It was not done', () => new Promise(() => {})),
     { code: 'timeout', message: 'It was not done within 2secs.' },
   )
 })

@@ -7,7 +7,7 @@ import { inProcessCommands, restoreSignalListeners } from '../in-process.ts'
 import { History } from '../../../src/cli/log/past/history.ts'
 import { listenProblem, parseListen } from '../../../src/cli/log/past/listen.ts'
 import { pastHandler } from '../../../src/cli/log/past/serve.ts'
-import { replayCommand } from '../../../src/cli/log/look/replay.ts'
+import { replayCommand } from '../../../src/cli/log/inspect/replay.ts'
 import type { Operation } from '../../../src/master/registry/operations.ts'
 import { httpRequest } from '../../../src/cli/client/http.ts'
 import {

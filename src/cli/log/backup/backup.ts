@@ -5,12 +5,12 @@ import { minutes } from '../../../base/duration.ts'
 import { UserError } from '../../../base/errors.ts'
 import { defineFlags, flag } from '../../../base/flags.ts'
 import type { Command } from '../../shell/main.ts'
-import { withinTime } from '../time-limit.ts'
-import { checkWhere, directoryOf, where } from '../where.ts'
+import { withTimeout } from '../timeout.ts'
+import { checkLocation, directoryOf, locationFlags } from '../location.ts'
 import { copyDirectory } from './copying.ts'
 
 const flags = defineFlags({
-  ...where,
+  ...locationFlags,
   to: flag.path({
     help: 'Directory of the backup. It must not exist; its parent must.',
     required: true,
@@ -29,9 +29,9 @@ export const backupCommand: Command<typeof flags> = {
     "Back up the registry of a running or stopped master, and verify the copy. All inspection commands can read a backup; 'mesos-log restore' turns it into a log.",
   flags,
   examples: ['mesos-log backup --work_dir=/var/lib/mesos --to=/backup/mesos-2026-01-31'],
-  check: checkWhere,
+  check: checkLocation,
   run: values =>
-    withinTime(values.timeout, 'The backup was not finished', async () => {
+    withTimeout(values.timeout, 'The backup was not finished', async () => {
       const { to } = values
       if (existsSync(to)) {
         throw new UserError('conflict', `${to} exists already.`, {

@@ -3,11 +3,11 @@
 import { renameSync, rmSync } from 'node:fs'
 import { type Copied, copyLog, FileStorage, viewLog } from '../../../log/log.ts'
 import { UserError } from '../../../base/errors.ts'
-import { verifyLog } from '../look/verify.ts'
+import { verifyLog } from '../inspect/verify.ts'
 import { registryAt } from '../registry/registry-at.ts'
 import { countsIn } from '../registry/steps.ts'
 import { countsOf } from '../registry/text.ts'
-import { listing, look } from '../where.ts'
+import { listing, openLog } from '../location.ts'
 
 const MAX_TRIES = 5
 
@@ -51,7 +51,7 @@ async function copyUnchanged(
   for (let tries = 1; ; tries++) {
     rmSync(to, { recursive: true, force: true })
     const before = listing(from)
-    const view = await look(from)
+    const view = await openLog(from)
     if (whole && view.damage) throw view.damage
     const copied = await copyLog(view, new FileStorage({ directory: to }), only)
     const isUncertain = copied.hole !== undefined || !copied.range

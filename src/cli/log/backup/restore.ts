@@ -8,9 +8,9 @@ import { lockDirectory } from '../../../log/disk/lock-file.ts'
 import { masterAddresses } from '../../../messages/master-address.ts'
 import { checkDirectory } from '../../servers/work-dir.ts'
 import type { Command } from '../../shell/main.ts'
-import { keepingOwner } from '../owner.ts'
-import { withinTime } from '../time-limit.ts'
-import { logIn } from '../where.ts'
+import { preservingOwner } from '../owner.ts'
+import { withTimeout } from '../timeout.ts'
+import { logIn } from '../location.ts'
 import { copyDirectory, type CopyResult } from './copying.ts'
 
 const flags = defineFlags({
@@ -47,7 +47,7 @@ export const restoreCommand: Command<typeof flags> = {
     'mesos-log restore --from=/var/lib/mesos --work_dir=/var/lib/mesos --self=10.0.0.1:5050',
   ],
   run: ({ from, work_dir, self, timeout }) =>
-    withinTime(timeout, 'The log was not restored', async () => {
+    withTimeout(timeout, 'The log was not restored', async () => {
       checkDirectory('work_dir', work_dir)
       const [address] = masterAddresses(self)!
       const directory = join(work_dir, 'replicated_log')
@@ -58,7 +58,7 @@ export const restoreCommand: Command<typeof flags> = {
       const former = `${directory}.before-${new Date(nowMs).toISOString().replace(/\W/g, '-')}`
       try {
         const only = { self: address, nowMs }
-        const result = await keepingOwner(restored, () =>
+        const result = await preservingOwner(restored, () =>
           copyDirectory(logIn(from), restored, { whole: false, only }),
         )
         if (lock) renameSync(directory, former)

@@ -27,7 +27,7 @@ export interface Appender {
 }
 
 /** Number of entries at the end of the log that are checked for a registry before the first append. */
-const LOOKED_AT = 100
+const CHECKED_ENTRIES = 100
 
 /** Resolves when this process has been elected to write. Rejects if the log holds a master's registry. */
 export async function openWriter(runtime: Runtime, log: Log): Promise<Appender> {
@@ -61,7 +61,7 @@ class WritingActor extends Actor implements Appender {
       while (end === undefined) end = await this.#writer.start()
       const reader = new Reader(log)
       const begin = await reader.beginning()
-      const from = Math.max(begin, end - LOOKED_AT + 1)
+      const from = Math.max(begin, end - CHECKED_ENTRIES + 1)
       if (from <= end) refuseRegistryIn(await reader.read(from, end))
       this.ready.resolve()
     } catch (error) {

@@ -17,8 +17,8 @@ import { Lines } from '../lines.ts'
 import { checkMembers, memberFlags, openMember } from '../replica/member-flags.ts'
 import { figures, figuresText } from './figures.ts'
 import { refuseRegistry } from './no-registry.ts'
-import { withinTime } from '../time-limit.ts'
-import { json } from '../where.ts'
+import { withTimeout } from '../timeout.ts'
+import { json } from '../location.ts'
 
 const flags = defineFlags({
   ...memberFlags(0),
@@ -79,8 +79,10 @@ export const benchmarkCommand: Command<typeof flags> = {
     try {
       const log = await openMember(values, runtime)
       closed = log.closed
-      const writer = await withinTime(values.timeout, 'This process was not elected to write', () =>
-        openWriter(runtime, log),
+      const writer = await withTimeout(
+        values.timeout,
+        'This process was not elected to write',
+        () => openWriter(runtime, log),
       )
       const appends = await appendAll(writer, {
         sizes,

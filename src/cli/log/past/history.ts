@@ -88,8 +88,8 @@ export class History {
   }
 
   /** The registry at the nearest known position. The caller may use the result until the next call, which reuses it. */
-  at(wanted: number): Past {
-    const position = Math.min(Math.max(wanted, this.first), this.last)
+  at(requested: number): Past {
+    const position = Math.min(Math.max(requested, this.first), this.last)
     const index = lastUpTo(this.#positions, position)
     const { replay, index: from } = this.#nearest(index)
     let steps: Step[] = []
@@ -152,12 +152,12 @@ class Builder {
   copies: Copy[] = []
   readonly #replay = new Replay()
   #entriesPerCopy: number
-  readonly #mostAgents: number
+  readonly #maxAgents: number
   #agents = 0
 
   constructor({ entriesPerCopy = ENTRIES_PER_COPY, mostAgents = MAX_AGENTS }: HistoryOptions) {
     this.#entriesPerCopy = entriesPerCopy
-    this.#mostAgents = mostAgents
+    this.#maxAgents = mostAgents
   }
 
   add(placed: PlacedEntry): void {
@@ -173,7 +173,7 @@ class Builder {
   #copy(index: number): void {
     this.copies.push({ index, replay: copyOf(this.#replay) })
     this.#agents += weightOf(this.#replay)
-    while (this.#agents > this.#mostAgents && this.copies.length > 1) {
+    while (this.#agents > this.#maxAgents && this.copies.length > 1) {
       this.#entriesPerCopy *= 2
       this.copies = this.copies.filter(copy => copy.index % this.#entriesPerCopy === 0)
       this.#agents = this.copies.reduce((sum, { replay }) => sum + weightOf(replay), 0)

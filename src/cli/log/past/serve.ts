@@ -76,13 +76,13 @@ export function pastHandler(
     { query, headers }: HttpRequest,
     show: (past: Past) => object | string,
   ): HttpResponse => {
-    const wanted = query.get('position') ?? String(history.last)
-    if (!/^\d{1,15}$/.test(wanted))
+    const requested = query.get('position') ?? String(history.last)
+    if (!/^\d{1,15}$/.test(requested))
       return text(
         400,
         `'position' is not a position of the log: an integer from ${history.first} to ${history.last}.\n`,
       )
-    const position = Math.min(Math.max(Number(wanted), history.first), history.last)
+    const position = Math.min(Math.max(Number(requested), history.first), history.last)
     // The past does not change, so the position alone identifies the response for a URL.
     const etag = `"${epoch}-${position}"`
     if (headers['if-none-match'] === etag) return { status: 304, headers: { etag } }
@@ -91,7 +91,7 @@ export function pastHandler(
     return json(shown, { etag, 'cache-control': 'no-cache' })
   }
   return request => {
-    const answer = (): HttpResponse => {
+    const response = (): HttpResponse => {
       if (request.method !== 'GET' && request.method !== 'HEAD') {
         return methodNotAllowed(['GET'], request.method)
       }
@@ -103,6 +103,6 @@ export function pastHandler(
       if (path === '/list/agents') return at(request, past => pastAgentPage(past, query))
       return page.get(request.path) ?? NOT_FOUND
     }
-    return Promise.resolve(answer())
+    return Promise.resolve(response())
   }
 }

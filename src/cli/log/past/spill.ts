@@ -13,13 +13,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { assert } from '../../../base/assert.ts'
 
-const GATHERED_BYTES = 1024 * 1024
+const BUFFER_BYTES = 1024 * 1024
 
 /** All writes come before the first read. */
 export class Spill {
   readonly #descriptor: number
-  #gathered: Uint8Array[] = []
-  #gatheredBytes = 0
+  #buffered: Uint8Array[] = []
+  #bufferedBytes = 0
   #sizeBytes = 0
 
   constructor() {
@@ -37,21 +37,21 @@ export class Spill {
 
   append(bytes: Uint8Array): void {
     // The bytes are a view of a whole segment of the log, which would stay in memory without this copy.
-    this.#gathered.push(new Uint8Array(bytes))
-    this.#gatheredBytes += bytes.length
+    this.#buffered.push(new Uint8Array(bytes))
+    this.#bufferedBytes += bytes.length
     this.#sizeBytes += bytes.length
-    if (this.#gatheredBytes >= GATHERED_BYTES) this.#write()
+    if (this.#bufferedBytes >= BUFFER_BYTES) this.#write()
   }
 
   #write(): void {
-    const bytes = Buffer.concat(this.#gathered)
-    this.#gathered = []
-    this.#gatheredBytes = 0
+    const bytes = Buffer.concat(this.#buffered)
+    this.#buffered = []
+    this.#bufferedBytes = 0
     for (let done = 0; done < bytes.length; ) done += writeSync(this.#descriptor, bytes, done)
   }
 
   read(from: number, to: number): Buffer {
-    if (this.#gathered.length > 0) this.#write()
+    if (this.#buffered.length > 0) this.#write()
     const bytes = Buffer.allocUnsafe(to - from)
     for (let done = 0; done < bytes.length; ) {
       const count = readSync(this.#descriptor, bytes, done, bytes.length - done, from + done)

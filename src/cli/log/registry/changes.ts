@@ -10,7 +10,7 @@ import { Resources } from '../../../resources/resources.ts'
 import { describeAgent, quotaText, timeText } from './text.ts'
 
 /** A registry, or a part of one. */
-export interface Books {
+export interface RegistryContents {
   readonly master?: MasterInfo | undefined
   readonly agents: ReadonlyMap<string, AgentInfo>
   readonly unreachable: ReadonlyMap<string, number>
@@ -67,7 +67,7 @@ type Value =
   | { readonly roles: readonly string[] }
 
 /** The changes from `a` to `b`, ordered by kind, and then as in the registries. */
-export function changesBetween(a: Books, b: Books): Change[] {
+export function changesBetween(a: RegistryContents, b: RegistryContents): Change[] {
   const dated = (list: ReadonlyMap<string, number>) => fieldOf('time_ms', list)
   return [
     ...changesOf('master', mapOf(a.master), mapOf(b.master)),
@@ -141,21 +141,21 @@ function canonical(value: unknown): string {
 }
 
 /** The part of a registry that an operation may change. Comparing only this part keeps the time of a replay linear. */
-export function partOf(books: Books, operation: Operation): Books {
+export function partOf(registry: RegistryContents, operation: Operation): RegistryContents {
   const ids = idsOf(operation)
   const part = <V>(of: ReadonlyMap<string, V>): ReadonlyMap<string, V> =>
     new Map(ids.flatMap(id => (of.has(id) ? [[id, of.get(id)!] as const] : [])))
   return {
-    master: books.master,
-    agents: part(books.agents),
-    unreachable: part(books.unreachable),
-    gone: part(books.gone),
-    deactivated: part(books.deactivated),
-    machines: { byKey: isOfMachines(operation) ? new Map(books.machines.byKey) : new Map() },
+    master: registry.master,
+    agents: part(registry.agents),
+    unreachable: part(registry.unreachable),
+    gone: part(registry.gone),
+    deactivated: part(registry.deactivated),
+    machines: { byKey: isOfMachines(operation) ? new Map(registry.machines.byKey) : new Map() },
     roleSettings: {
-      quotas: part(books.roleSettings.quotas),
-      weights: part(books.roleSettings.weights),
-      pendingReleases: part(books.roleSettings.pendingReleases),
+      quotas: part(registry.roleSettings.quotas),
+      weights: part(registry.roleSettings.weights),
+      pendingReleases: part(registry.roleSettings.pendingReleases),
     },
   }
 }

@@ -49,13 +49,13 @@ export interface PlacedEntry {
 export async function* registryEntries(
   entries: AsyncIterable<LogEntry>,
 ): AsyncGenerator<PlacedEntry> {
-  let begun = false
+  let hasStarted = false
   for await (const found of entries) {
     const { position, learned } = found
     const entry = found.type === 'APPEND' && found.bytes ? registryEntry(found.bytes) : undefined
     if (!entry || !('bytes' in found)) continue
-    begun ||= entry.snapshot !== undefined || entry.sequence === 0
-    if (begun) yield { position, learned, entry, bytes: found.bytes }
+    hasStarted ||= entry.snapshot !== undefined || entry.sequence === 0
+    if (hasStarted) yield { position, learned, entry, bytes: found.bytes }
   }
 }
 

@@ -4,8 +4,8 @@ import { minutes } from '../../../base/duration.ts'
 import { defineFlags, flag } from '../../../base/flags.ts'
 import { FileStorage, initializeReplica } from '../../../log/log.ts'
 import type { Command } from '../../shell/main.ts'
-import { keepingOwner } from '../owner.ts'
-import { withinTime } from '../time-limit.ts'
+import { preservingOwner } from '../owner.ts'
+import { withTimeout } from '../timeout.ts'
 
 const flags = defineFlags({
   path: flag.path({
@@ -27,8 +27,8 @@ export const initializeCommand: Command<typeof flags> = {
   flags,
   examples: ['mesos-log initialize --path=/var/lib/mesos/replicated_log'],
   run: ({ path, timeout }) =>
-    withinTime(timeout, 'The log was not initialized', async () => {
-      await keepingOwner(path, () => initializeReplica(new FileStorage({ directory: path })))
+    withTimeout(timeout, 'The log was not initialized', async () => {
+      await preservingOwner(path, () => initializeReplica(new FileStorage({ directory: path })))
       process.stdout.write(`${path} is initialized: its replica is VOTING.\n`)
       return 0
     }),

@@ -33,8 +33,8 @@ const flags = defineFlags({
 })
 
 const PAUSE_MS = 500
-const LIMIT_MS = seconds(10)
-const CHANGE_LIMIT_MS = seconds(40)
+const TIMEOUT_MS = seconds(10)
+const CHANGE_TIMEOUT_MS = seconds(40)
 
 export const membersCommand: Command<typeof flags> = {
   name: 'mesos-log members',
@@ -65,10 +65,10 @@ export const membersCommand: Command<typeof flags> = {
         )
       }
       const at = await leaderAddress(master)
-      const answer = await serviceAt(at).ask('members', {}, { timeoutMs: LIMIT_MS })
+      const response = await serviceAt(at).ask('members', {}, { timeoutMs: TIMEOUT_MS })
       // A master without --masters has no list. It keeps the registry alone.
-      const isAlone = answer.members.length === 0 && answer.quorum === 1
-      const found = isAlone ? { ...answer, members: [at] } : answer
+      const isAlone = response.members.length === 0 && response.quorum === 1
+      const found = isAlone ? { ...response, members: [at] } : response
       if (json) process.stdout.write(`${JSON.stringify(found)}\n`)
       else for (const member of found.members) process.stdout.write(`${member}\n`)
       if (!json) process.stderr.write(`quorum: ${found.quorum} of ${found.members.length}\n`)
@@ -86,8 +86,8 @@ async function changeMembers(
   leader: () => Promise<Ref<typeof LogMembershipService.entries>>,
   change: { add: string } | { remove: string },
 ): Promise<void> {
-  for (let told = ''; ; await new Promise(resolve => setTimeout(resolve, PAUSE_MS))) {
-    const result = await (await leader()).ask('change', change, { timeoutMs: CHANGE_LIMIT_MS })
+  for (let lastMessage = ''; ; await new Promise(resolve => setTimeout(resolve, PAUSE_MS))) {
+    const result = await (await leader()).ask('change', change, { timeoutMs: CHANGE_TIMEOUT_MS })
     switch (result.type) {
       case 'changed':
         return
@@ -101,8 +101,8 @@ async function changeMembers(
         )
       case 'catching up': {
         const now = `catching up: ${result.learnedBelow} of ${result.of} positions`
-        if (now !== told) process.stderr.write(`${now}\n`)
-        told = now
+        if (now !== lastMessage) process.stderr.write(`${now}\n`)
+        lastMessage = now
       }
     }
   }

@@ -5,8 +5,8 @@ import { defineFlags, flag } from '../../../base/flags.ts'
 import { FileStorage, relocate } from '../../../log/log.ts'
 import { masterAddresses } from '../../../messages/master-address.ts'
 import type { Command } from '../../shell/main.ts'
-import { keepingOwner } from '../owner.ts'
-import { withinTime } from '../time-limit.ts'
+import { preservingOwner } from '../owner.ts'
+import { withTimeout } from '../timeout.ts'
 
 const flags = defineFlags({
   path: flag.path({
@@ -49,10 +49,10 @@ export const relocateCommand: Command<typeof flags> = {
     'mesos-log relocate --path=/var/lib/mesos/replicated_log --masters=10.0.1.1:5050,10.0.1.2:5050,10.0.1.3:5050 --self=10.0.1.1:5050',
   ],
   run: ({ path, masters, self, timeout }) =>
-    withinTime(timeout, 'The log was not relocated', async () => {
+    withTimeout(timeout, 'The log was not relocated', async () => {
       const [address] = masterAddresses(self)!
       const storage = new FileStorage({ directory: path })
-      const home = await keepingOwner(path, () =>
+      const home = await preservingOwner(path, () =>
         relocate(storage, address, masterAddresses(masters)!),
       )
       const from = home ? `, not to ${home.self}` : ''

@@ -5,20 +5,20 @@ import { minutes } from '../../../base/duration.ts'
 import type { Command } from '../../shell/main.ts'
 import { Lines } from '../lines.ts'
 import { READ_HEADER, readJson, readLine } from '../registry/text.ts'
-import { withinTime } from '../time-limit.ts'
+import { withTimeout } from '../timeout.ts'
 import {
   checkRange,
-  checkWhere,
+  checkLocation,
   directoryOf,
   json,
-  look,
+  openLog,
   position,
   refuseDamage,
-  where,
-} from '../where.ts'
+  locationFlags,
+} from '../location.ts'
 
 const flags = defineFlags({
-  ...where,
+  ...locationFlags,
   from: position('First position to show.'),
   to: position('Last position to show.'),
   timeout: flag.duration({
@@ -35,11 +35,11 @@ export const readCommand: Command<typeof flags> = {
     'Print the entries of a log: what was promised and written at each position, and whether it is known to be chosen.',
   flags,
   examples: ['mesos-log read --work_dir=/var/lib/mesos --from=10 --to=20'],
-  check: values => [...checkWhere(values), ...checkRange(values)],
+  check: values => [...checkLocation(values), ...checkRange(values)],
   run: values =>
-    withinTime(values.timeout, 'The log was not read', async () => {
+    withTimeout(values.timeout, 'The log was not read', async () => {
       const { from = 0, to = Number.MAX_SAFE_INTEGER } = values
-      const view = await look(directoryOf(values))
+      const view = await openLog(directoryOf(values))
       const lines = Lines.toOutput()
       if (!values.json) await lines.print(READ_HEADER)
       for await (const entry of view.entries({ from, to })) {

@@ -10,9 +10,9 @@ import { Lines } from '../lines.ts'
 import { type RegistryAt, registryAt } from '../registry/registry-at.ts'
 import { compareReplicas, type Difference } from './replicas.ts'
 import { timeText } from '../registry/text.ts'
-import { directoryOf, json, logIn, look, refuseDamage, where } from '../where.ts'
+import { directoryOf, json, logIn, openLog, refuseDamage, locationFlags } from '../location.ts'
 
-const flags = defineFlags({ ...where, json: json('One JSON object.') })
+const flags = defineFlags({ ...locationFlags, json: json('One JSON object.') })
 type Values = FlagValues<typeof flags>
 
 export const diffCommand: Command<typeof flags> = {
@@ -99,7 +99,7 @@ interface Side {
 
 async function openSide(values: Values, side: string): Promise<Side> {
   const { directory, position } = parseSide(values, side)
-  const view = await look(directory)
+  const view = await openLog(directory)
   const at = await registryAt(view, position)
   if (!('why' in at)) return { directory, view, position: at.position, at }
   // Without a registry two replicas can still be compared.

@@ -2,9 +2,9 @@
 
 import { type Address, addressOf } from '../../actors/pid.ts'
 import type { ReplicaStatus } from '../../messages/log.ts'
-import { type Network, silenced } from './network.ts'
+import { type Network, orUndefined } from './network.ts'
 
-const ANSWER_MS = 1_000
+const TIMEOUT_MS = 1_000
 
 /**
  * - `silent`: the member does not answer.
@@ -12,17 +12,17 @@ const ANSWER_MS = 1_000
  */
 export type Standing = ReplicaStatus | 'silent' | 'stranger'
 
-export interface MemberStanding {
+export interface MemberStatus {
   readonly member: Address
   readonly standing: Standing
   /** The last position that a voting member knows. */
   readonly end?: number | undefined
 }
 
-export function standings(network: Network): Promise<MemberStanding[]> {
+export function standings(network: Network): Promise<MemberStatus[]> {
   return Promise.all(
     network.members.map(async member => {
-      const answer = await silenced(member.ask('recover', {}, { timeoutMs: ANSWER_MS }))
+      const answer = await orUndefined(member.ask('recover', {}, { timeoutMs: TIMEOUT_MS }))
       const isStranger = answer?.status === 'RECOVERING' && answer.stranger === true
       const standing = isStranger ? 'stranger' : (answer?.status ?? 'silent')
       const end = answer?.status === 'VOTING' ? { end: answer.end } : {}

@@ -9,9 +9,9 @@ import { Lines } from '../lines.ts'
 import { countsIn } from '../registry/steps.ts'
 import { segmentLine, segmentsJson } from './segments-text.ts'
 import { countsOf, plural } from '../registry/text.ts'
-import { checkWhere, directoryOf, json, listing, look, where } from '../where.ts'
+import { checkLocation, directoryOf, json, listing, openLog, locationFlags } from '../location.ts'
 
-const flags = defineFlags({ ...where, json: json('One JSON object.') })
+const flags = defineFlags({ ...locationFlags, json: json('One JSON object.') })
 
 /** A problem. `file` and `offset` are present if bytes are damaged. */
 interface Problem extends Partial<Fault> {
@@ -24,7 +24,7 @@ export const verifyCommand: Command<typeof flags> = {
     'Check every byte of a log, and report damage (with file and offset), invalid records, missing positions, and a registry that cannot be replayed. The exit status is 1 if there is a problem.',
   flags,
   examples: ['mesos-log verify --work_dir=/var/lib/mesos'],
-  check: checkWhere,
+  check: checkLocation,
   run: async values => {
     const directory = directoryOf(values)
     const { view, segments, damages, checked, problems } = await verifyLog(directory)
@@ -69,13 +69,13 @@ export const verifyCommand: Command<typeof flags> = {
   },
 }
 
-const MAX_LOOKS = 5
+const MAX_ATTEMPTS = 5
 
 /** Checks everything. If a running master removed segments in the meantime, the check is repeated. */
 export async function verifyLog(directory: string) {
-  for (let looks = 1; ; looks++) {
+  for (let attempts = 1; ; attempts++) {
     const before = listing(directory)
-    const view = await look(directory)
+    const view = await openLog(directory)
     const { segments, damages, breaches } = await surveyLog(directory)
     const { damage } = view
     // Damage that shows only across files: a segment is missing, or shorter than before.
@@ -93,7 +93,7 @@ export async function verifyLog(directory: string) {
       })),
       ...checked.problems.map(message => ({ message: `${message}.` })),
     ]
-    if (problems.length > 0 && looks < MAX_LOOKS && listing(directory) !== before) continue
+    if (problems.length > 0 && attempts < MAX_ATTEMPTS && listing(directory) !== before) continue
     return { view, segments, damages, checked, problems }
   }
 }

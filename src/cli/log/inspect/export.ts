@@ -7,16 +7,16 @@ import { Lines } from '../lines.ts'
 import { readJson } from '../registry/text.ts'
 import {
   checkRange,
-  checkWhere,
+  checkLocation,
   directoryOf,
-  look,
+  openLog,
   position,
   refuseDamage,
-  where,
-} from '../where.ts'
+  locationFlags,
+} from '../location.ts'
 
 const flags = defineFlags({
-  ...where,
+  ...locationFlags,
   from: position('First position to export.'),
   to: position('Last position to export.'),
   output: flag.path({
@@ -31,10 +31,10 @@ export const exportCommand: Command<typeof flags> = {
     'Export a log as JSON lines: a header that describes the log, then one line per entry, with registry operations decoded.',
   flags,
   examples: ['mesos-log export --work_dir=/var/lib/mesos | jq \'select(.type == "APPEND")\''],
-  check: values => [...checkWhere(values), ...checkRange(values)],
+  check: values => [...checkLocation(values), ...checkRange(values)],
   run: async values => {
     const { from = 0, to = Number.MAX_SAFE_INTEGER, output } = values
-    const view = await look(directoryOf(values))
+    const view = await openLog(directoryOf(values))
     const lines = output === undefined ? Lines.toOutput() : Lines.toFile(output)
     await lines.print(JSON.stringify(headOf(view)))
     for await (const entry of view.entries({ from, to })) {

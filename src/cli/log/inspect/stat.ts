@@ -6,9 +6,16 @@ import type { Command } from '../../shell/main.ts'
 import { Lines } from '../lines.ts'
 import { segmentLine, segmentsJson } from './segments-text.ts'
 import { plural, registryEntry, timeText } from '../registry/text.ts'
-import { checkWhere, directoryOf, json, look, refuseDamage, where } from '../where.ts'
+import {
+  checkLocation,
+  directoryOf,
+  json,
+  openLog,
+  refuseDamage,
+  locationFlags,
+} from '../location.ts'
 
-const flags = defineFlags({ ...where, json: json('One JSON object.') })
+const flags = defineFlags({ ...locationFlags, json: json('One JSON object.') })
 
 export const statCommand: Command<typeof flags> = {
   name: 'mesos-log stat',
@@ -16,10 +23,10 @@ export const statCommand: Command<typeof flags> = {
     "Print statistics of a log: positions, the replica's promise, files, and the number of operations of each kind.",
   flags,
   examples: ['mesos-log stat --work_dir=/var/lib/mesos'],
-  check: checkWhere,
+  check: checkLocation,
   run: async values => {
     const directory = directoryOf(values)
-    const view = await look(directory)
+    const view = await openLog(directory)
     const { segments, damages } = await surveyLog(directory)
     const counts = await countEntries(view.entries())
     const { metadata, begin, end } = view

@@ -5,10 +5,17 @@ import { defineFlags } from '../../../base/flags.ts'
 import type { Command } from '../../shell/main.ts'
 import { Lines } from '../lines.ts'
 import { registryAt } from '../registry/registry-at.ts'
-import { checkWhere, directoryOf, look, position, refuseDamage, where } from '../where.ts'
+import {
+  checkLocation,
+  directoryOf,
+  openLog,
+  position,
+  refuseDamage,
+  locationFlags,
+} from '../location.ts'
 
 const flags = defineFlags({
-  ...where,
+  ...locationFlags,
   at: position('Position at which the registry is shown. Default: the last one.'),
 })
 
@@ -18,10 +25,10 @@ export const dumpStateCommand: Command<typeof flags> = {
     'Print the registry at a position, as JSON: admitted, unreachable and gone agents, and the master.',
   flags,
   examples: ['mesos-log dump-state --work_dir=/var/lib/mesos --at=17'],
-  check: checkWhere,
+  check: checkLocation,
   run: async values => {
     const directory = directoryOf(values)
-    const view = await look(directory)
+    const view = await openLog(directory)
     // Positions before the damage can still be shown. The end of a damaged log is unknown.
     if (values.at === undefined) refuseDamage(view)
     const found = await registryAt(view, values.at)

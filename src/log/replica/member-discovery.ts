@@ -2,12 +2,12 @@
 
 import type { Pid } from '../../actors/pid.ts'
 import type { ChosenMembership } from '../../messages/log.ts'
-import { type ReplicaRef, silenced } from '../members/network.ts'
+import { type ReplicaRef, orUndefined } from '../members/network.ts'
 
 /** The least time between two inquiries, and the longest wait for an answer. */
-const INQUIRY_MS = 1_000
+const DISCOVERY_INTERVAL_MS = 1_000
 
-export interface Inquirer {
+export interface MemberDiscoveryHost {
   /** The id of this replica's disk. */
   readonly id: () => string
   readonly nowMs: () => number
@@ -17,25 +17,27 @@ export interface Inquirer {
   readonly isCopy: (other: Pid) => void
 }
 
-export class Inquiry {
-  readonly #inquirer: Inquirer
+export class MemberDiscovery {
+  readonly #host: MemberDiscoveryHost
   #afterMs = 0
 
-  constructor(inquirer: Inquirer) {
-    this.#inquirer = inquirer
+  constructor(inquirer: MemberDiscoveryHost) {
+    this.#host = inquirer
   }
 
   make(): void {
-    const { id, nowMs, others, adopt, isCopy } = this.#inquirer
+    const { id, nowMs, others, adopt, isCopy } = this.#host
     const asked = others()
     if (asked.length === 0 || nowMs() < this.#afterMs) return
-    this.#afterMs = nowMs() + INQUIRY_MS
+    this.#afterMs = nowMs() + DISCOVERY_INTERVAL_MS
     for (const other of asked) {
-      void silenced(other.ask('recover', {}, { timeoutMs: INQUIRY_MS })).then(async answer => {
-        if (answer?.status !== 'VOTING') return
-        if (answer.replica === id()) isCopy(other.pid)
-        else if (answer.membership) await adopt(answer.membership)
-      })
+      void orUndefined(other.ask('recover', {}, { timeoutMs: DISCOVERY_INTERVAL_MS })).then(
+        async answer => {
+          if (answer?.status !== 'VOTING') return
+          if (answer.replica === id()) isCopy(other.pid)
+          else if (answer.membership) await adopt(answer.membership)
+        },
+      )
     }
   }
 }

@@ -5,20 +5,20 @@ import { join } from 'node:path'
 import { flag, type FlagValues } from '../../base/flags.ts'
 import { DamagedLogError, type LogView, viewLog } from '../../log/log.ts'
 
-export const where = {
+export const locationFlags = {
   work_dir: flag.path({ help: "A master's work_dir; the log is in it, in replicated_log." }),
   path: flag.path({
     help: 'The directory of a log itself, instead of --work_dir.',
     example: '/var/lib/mesos/replicated_log',
   }),
 }
-type Where = FlagValues<typeof where>
+type LocationFlags = FlagValues<typeof locationFlags>
 
 export const position = (help: string) => flag.integer({ help, min: 0 })
 export const json = (help = 'Print one JSON object per line.') => flag.boolean({ help })
 
 /** Errors in the combination of the two flags. */
-export function checkWhere({ work_dir, path }: Where): readonly string[] {
+export function checkLocation({ work_dir, path }: LocationFlags): readonly string[] {
   if ((work_dir === undefined) !== (path === undefined)) return []
   return work_dir === undefined
     ? ["One of '--work_dir' and '--path' is required, for example '--work_dir=/var/lib/mesos'."]
@@ -34,7 +34,7 @@ export function checkRange(range: {
   return from <= to ? [] : [`Flag '--from': ${from} is greater than '--to' (${to}).`]
 }
 
-export function directoryOf({ work_dir, path }: Where): string {
+export function directoryOf({ work_dir, path }: LocationFlags): string {
   return path ?? join(work_dir!, 'replicated_log')
 }
 
@@ -44,17 +44,17 @@ export function logIn(directory: string): string {
   return existsSync(inside) ? inside : directory
 }
 
-const MAX_LOOKS = 5
+const MAX_ATTEMPTS = 5
 
 /**
  * Opens a log, and warns of an incomplete last write. A running master removes old segments. If that happened while the log was read, the missing
  * segments do not count as damage, and the log is read again.
  */
-export async function look(directory: string): Promise<LogView> {
-  for (let looks = 1; ; looks++) {
+export async function openLog(directory: string): Promise<LogView> {
+  for (let attempts = 1; ; attempts++) {
     const before = listing(directory)
     const view = await viewLog(directory)
-    if (view.damage && looks < MAX_LOOKS && listing(directory) !== before) continue
+    if (view.damage && attempts < MAX_ATTEMPTS && listing(directory) !== before) continue
     for (const { message } of view.warnings) process.stderr.write(`mesos-log: ${message}\n`)
     return view
   }

@@ -8,17 +8,17 @@ import { listenProblem } from '../past/listen.ts'
 import { replay, stepText } from '../registry/steps.ts'
 import {
   checkRange,
-  checkWhere,
+  checkLocation,
   directoryOf,
   json,
-  look,
+  openLog,
   position,
   refuseDamage,
-  where,
-} from '../where.ts'
+  locationFlags,
+} from '../location.ts'
 
 const flags = defineFlags({
-  ...where,
+  ...locationFlags,
   from: position('First position to show. Earlier positions are replayed, but not shown.'),
   to: position('Last position to replay.'),
   grep: flag.string({
@@ -45,7 +45,7 @@ export const replayCommand: Command<typeof flags> = {
     'mesos-log replay --work_dir=/var/lib/mesos --serve',
   ],
   check: values => [
-    ...checkWhere(values),
+    ...checkLocation(values),
     ...checkRange(values),
     ...(['from', 'grep', 'json'] as const)
       .filter(name => values.serve !== undefined && values[name])
@@ -54,7 +54,7 @@ export const replayCommand: Command<typeof flags> = {
   run: async values => {
     const { from = 0, to = Number.MAX_SAFE_INTEGER, grep, serve } = values
     const directory = directoryOf(values)
-    const view = await look(directory)
+    const view = await openLog(directory)
     if (serve !== undefined) {
       const { servePast } = await import('../past/serve.ts')
       return servePast(view, directory, serve, to)
