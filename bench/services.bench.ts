@@ -94,7 +94,7 @@ async function open(scope: Scope): Promise<Contest<keyof typeof figures>> {
       ],
       profile === undefined ? [] : profiled(profile),
     ),
-    startCommand(scope, 'mesos-dns', 'follows the leading master', [
+    startCommand(scope, 'mesos-dns', 'subscribed to the leading master', [
       `--master=${address}`,
       '--http_port=0',
       '--ip_sources=netinfo',

@@ -190,12 +190,12 @@ t.test('commands exist', async t => {
     { 'src/cli/bin/mesos-log.ts': '' },
     {
       manifest: { bin: { 'mesos-log': 'dist/mesos-log.js', frame: 'dist/examples/f/main.js' } },
-      readme: 'npx mesos-log replay; npx mesos-logs',
+      readme: 'mesos-log replay\nmesos-logs replay',
     },
   )
   t.strictSame(rules.commands(example), [
     'package.json: frame is dist/examples/f/main.js, but examples/f/main.ts does not exist',
-    'README.md: npx mesos-logs is not a bin of package.json',
+    'README.md: mesos-logs is not a bin of package.json',
   ])
 })
 

@@ -213,16 +213,16 @@ export const noDeadFiles: Rule = project => {
     .map(path => `${path}: nothing imports it${isProductFile(path) ? ' but tests' : ''}`)
 }
 
-/** Each bin has a source file, and each `npx` command of the README is a bin. */
+/** Each bin has a source file, and each command that the README runs is a bin. */
 export const commands: Rule = ({ files, manifest, readme }) => {
   const bins = manifest.bin ?? {}
   const sourceless = Object.entries(bins)
     .filter(([, file]) => !files.has(sourceOf(file)))
     .map(([name, file]) => `package.json: ${name} is ${file}, but ${sourceOf(file)} does not exist`)
-  const unknown = [...readme.matchAll(/\bnpx\s+([a-z][\w-]*)/g)]
+  const unknown = [...readme.matchAll(/(?:^|\bnpx )(mesos-(?!ts\b)[\w-]+) /gm)]
     .map(match => match[1]!)
     .filter(name => !Object.hasOwn(bins, name))
-    .map(name => `README.md: npx ${name} is not a bin of package.json`)
+    .map(name => `README.md: ${name} is not a bin of package.json`)
   return [...sourceless, ...new Set(unknown)]
 }
 
