@@ -165,7 +165,7 @@ t.test('the overview counts everything, and omits old failures', async t => {
   t.match((await overview()).disconnected_frameworks, [{ tasks: 1, failover_timeout: 60 }])
 })
 
-/** The routes of lists over a master's books, with a clock of their own. */
+/** The routes of lists over a master's state, with a clock of their own. */
 async function answered() {
   const c = await Cluster.start()
   const at = { ms: 0, stepMs: 0 }
