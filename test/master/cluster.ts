@@ -77,7 +77,7 @@ export class Cluster {
   readonly options: ClusterOptions
   master!: Runtime
   /** The master's own, to be read only. */
-  books!: MasterContext
+  masterContext!: MasterContext
   #count = 0
 
   private constructor(options: ClusterOptions) {
@@ -104,7 +104,7 @@ export class Cluster {
       config: configOf(flags),
       hostname: 'master.example',
       log,
-      inspect: books => (this.books = books),
+      inspect: books => (this.masterContext = books),
       ...(logTail && { logTail }),
       ...(whitelist && { whitelist }),
       ...(journal && { journal }),

@@ -4,7 +4,7 @@ import { bodyText, type HttpRequest } from '../../src/actors/http.ts'
 import { type Cluster, request } from './cluster.ts'
 
 /** The status and the text of the answer. A request with a body is a POST, unless `more` says otherwise. */
-export async function said(
+export async function responseText(
   c: Cluster,
   path: string,
   body?: string | Uint8Array,

@@ -12,7 +12,7 @@ t.test('only whitelisted agents are offered, and the whitelist is reloaded', asy
   const [first, second] = [await c.registered(), await c.registered()]
   await c.subscribed()
   await c.world.advance(10_000)
-  const offered = () => [...c.books.state.offers.values()].map(({ agentId }) => agentId)
+  const offered = () => [...c.masterContext.state.offers.values()].map(({ agentId }) => agentId)
   t.strictSame(offered(), [first.id])
   hosts = 'host-2 host-3'
   await c.world.advance(10_000)
@@ -29,7 +29,7 @@ t.test('agents without a domain and frameworks with unlisted roles are refused',
   const agent = c.agent()
   agent.register()
   await c.settle()
-  t.equal(c.books.state.agents.size, 0)
+  t.equal(c.masterContext.state.agents.size, 0)
   t.match(c.log.messages('warn'), ['agent refused, shutting it down'])
   await c.subscribed({ role: 'ads' })
   await c.subscribed()
@@ -45,7 +45,7 @@ t.test('agents that fail together are marked unreachable at the limited rate', a
   const c = await Cluster.start({ flags: { agent_removal_rate_limit: '1/10mins' } })
   const agents = [await c.registered(), await c.registered(), await c.registered()]
   for (const agent of agents) agent.answersPings = false
-  const left = () => c.books.state.agents.size
+  const left = () => c.masterContext.state.agents.size
   await c.world.advance(120_000)
   t.equal(left(), 2)
   await c.world.advance(400_000)
@@ -69,7 +69,7 @@ t.test('agents that recover do not count against the rate limit', async t => {
   await c.world.advance(120_000)
   agents[1]!.answersPings = true
   await c.world.advance(600_000)
-  t.strictSame([...c.books.state.agents.keys()], [agents[1]!.id])
+  t.strictSame([...c.masterContext.state.agents.keys()], [agents[1]!.id])
   await c.world.stop()
 })
 

@@ -122,9 +122,9 @@ t.test('an agent whose connection breaks during reregistration is disconnected',
   const next = reborn(c, agent, agent.runtime.address)
   await c.world.advance(5_000)
   t.strictSame(next.of('reregistered'), [], 'the answer is not for whoever is there now')
-  const record = c.books.state.agents.get(agent.id!)!
+  const record = c.masterContext.state.agents.get(agent.id!)!
   t.match(record, { connected: false, info: { hostname: 'renamed' } })
-  t.equal(c.books.state.pendingConnections.size, 0)
+  t.equal(c.masterContext.state.pendingConnections.size, 0)
   t.equal(again.of('reregistered').length, 0)
 })
 
@@ -134,10 +134,10 @@ t.test('tasks and executors of a gone agent hold no resources', async t => {
   const scheduler = await c.subscribed()
   const own = { command: undefined, executor: executor('e', 'cpus:0.5') }
   await c.running(scheduler, agent, 't', own)
-  const framework = c.books.state.frameworks.get(scheduler.id!)!
+  const framework = c.masterContext.state.frameworks.get(scheduler.id!)!
   t.equal(framework.executors.size, 1)
   c.world.crash(agent.runtime.address)
   await c.settle()
   t.strictSame([framework.executors.size, framework.tasks.size], [0, 0])
-  t.equal(c.books.state.agents.get(agent.id!)!.tasks.size, 0)
+  t.equal(c.masterContext.state.agents.get(agent.id!)!.tasks.size, 0)
 })

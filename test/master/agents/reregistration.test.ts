@@ -107,7 +107,7 @@ t.test('tasks and executors are restored with their own roles only', async t => 
   )
   t.strictSame(agent.of('shutdown_framework'), [{ framework_id: { value: '' } }])
   t.strictSame(agent.of('reregistered')[0]?.reconciliations, [])
-  t.equal(c.books.allocator.free(agent.id!).get('cpus'), 2.5)
+  t.equal(c.masterContext.allocator.free(agent.id!).get('cpus'), 2.5)
 
   const second = await c.registered()
   second.frameworks.set(scheduler.id!, { ...scheduler.info, name: 'older' })
@@ -120,7 +120,7 @@ t.test('tasks and executors are restored with their own roles only', async t => 
   const launched_for = { value: 'whichever' }
   agent.say('exited_executor', { ...exited, executor_id: { value: 'e1' }, launched_for })
   await c.settle()
-  t.equal(c.books.allocator.free(agent.id!).get('cpus'), 3)
+  t.equal(c.masterContext.allocator.free(agent.id!).get('cpus'), 3)
 })
 
 t.test('an agent is asked to reconcile exactly the tasks that it does not list', async t => {
@@ -141,7 +141,10 @@ t.test('an agent is asked to reconcile exactly the tasks that it does not list',
       .reconciliations.flatMap(({ statuses }) => statuses.map(it => [it.task_id.value, it.state])),
     [['missing', 'TASK_RUNNING']],
   )
-  t.strictSame([again.of('kill_task'), c.books.allocator.free(agent.id!).get('cpus')], [[], 1.5])
+  t.strictSame(
+    [again.of('kill_task'), c.masterContext.allocator.free(agent.id!).get('cpus')],
+    [[], 1.5],
+  )
 })
 
 t.test('a terminal task in a reregistration replaces only its own completed entry', async t => {
@@ -183,7 +186,11 @@ t.test('an agent is marked gone only if it may still run tasks reported as gone'
     await end(c, agent)
     const counters = await counted(c, /slave_removals/)
     const { gone } = await c.json('/registrar(1)/registry')
-    return [gone.length, Object.keys(counters)[1], c.books.state.registrations.has(agent.id!)]
+    return [
+      gone.length,
+      Object.keys(counters)[1],
+      c.masterContext.state.registrations.has(agent.id!),
+    ]
   }
   const leaves = (_: Cluster, agent: FakeAgent) =>
     agent.say('unregister_agent', { agent_id: { value: agent.id! } })
@@ -287,7 +294,7 @@ t.test('the recovery removal limit bounds the agents lost in a failover', async 
   await c.failover()
   await c.reregister(back)
   await c.world.advance(599_000)
-  t.ok(c.books.state.agentsExpected > 0, 'quota waits for the other one')
+  t.ok(c.masterContext.state.agentsExpected > 0, 'quota waits for the other one')
   await c.world.advance(2_000)
   t.strictSame(await counted(c, /removals|slave_rereg|slaves_(expected|unreachable)/), {
     recovery_slave_removals: 1,
@@ -295,7 +302,7 @@ t.test('the recovery removal limit bounds the agents lost in a failover', async 
     slaves_unreachable: 1,
   })
   t.match((await c.json(`/list/agents?id=${lost.id}`)).rows, [{ hostname: 'host-2' }])
-  t.strictSame([c.world.fatalities, c.books.state.registering.size], [[], 0])
+  t.strictSame([c.world.fatalities, c.masterContext.state.registering.size], [[], 0])
 })
 
 t.test('a terminal state is counted once, and its reason when that arrives', async t => {
@@ -304,7 +311,7 @@ t.test('a terminal state is counted once, and its reason when that arrives', asy
   const scheduler = await c.subscribed(PARTITION_AWARE)
   scheduler.acknowledges = false
   for (const id of ['t', 'u']) await c.running(scheduler, agent, id)
-  const ended = t.capture(c.books.history(), 'ended', () => {})
+  const ended = t.capture(c.masterContext.history(), 'ended', () => {})
   const ids = { agent_id: { value: agent.id! }, framework_id: { value: scheduler.id! } }
   const after = async (id: string, state: TaskState, latest_state: TaskState) => {
     const status = {
@@ -471,7 +478,7 @@ t.test('a registration response is not sent to the next process at the same addr
 
 t.test('a new agent id skips the ids of registered and unreachable agents', async t => {
   const c = await Cluster.start({ flags: { max_agent_ping_timeouts: '1' } })
-  const idOf = (n: number) => `${c.books.info.id}-S${n}`
+  const idOf = (n: number) => `${c.masterContext.info.id}-S${n}`
   for (const n of [0, 1]) {
     const agent = c.agent()
     agent.id = idOf(n)

@@ -10,7 +10,17 @@ import type {
   Grant,
 } from '../../../src/master/allocator/types.ts'
 import { dominantShare, Totals } from '../../../src/master/allocator/totals.ts'
-import { BORROWS, lent, onlyOn, optionsOf, Q, R, shown, termsOf, told } from './fixture.ts'
+import {
+  BORROWS,
+  lent,
+  onlyOn,
+  optionsOf,
+  Q,
+  R,
+  shown,
+  frameworkOptions,
+  describeOffer,
+} from './fixture.ts'
 
 const ALL = 'cpus:8;mem:800'
 
@@ -25,14 +35,15 @@ function allocator(options: Partial<AllocatorOptions> = {}) {
     at,
     agent,
     join: (id: string, terms: Partial<FrameworkOptions> = {}, role = id) =>
-      a.addFramework(id, termsOf([role], terms), true),
+      a.addFramework(id, frameworkOptions([role], terms), true),
     quota: (role: string, guarantees: string, limits = '') =>
       a.setQuota(role, { guarantees: Q(guarantees), limits: Q(limits), lends: true }),
     grants: () =>
       a
         .allocate()
         .map(
-          ({ frameworkId, agentId, resources }) => `${frameworkId} ${agentId} ${told(resources)}`,
+          ({ frameworkId, agentId, resources }) =>
+            `${frameworkId} ${agentId} ${describeOffer(resources)}`,
         )
         .sort(),
   }
@@ -82,7 +93,7 @@ t.test('withdrawn refusals do not accumulate, and the others still expire', asyn
 })
 
 t.test("refusals are cleared by changes that may affect the framework's decision", async t => {
-  const both = termsOf(['x', 'y'], { suppressed: new Set(['y']) })
+  const both = frameworkOptions(['x', 'y'], { suppressed: new Set(['y']) })
   const changes: readonly (readonly [string, (a: Allocator) => unknown, boolean])[] = [
     ['nothing', () => {}, false],
     ['the agent has other attributes', a => a.updateAgent('a', R(ALL), { hostname: 'b' }), true],
@@ -92,7 +103,7 @@ t.test("refusals are cleared by changes that may affect the framework's decision
     ['the role is revived', a => a.revive('f', ['x']), true],
     ['another role is revived', a => a.revive('f', ['y']), false],
     ['the same terms', a => a.updateFramework('f', both), false],
-    ['another role wakes', a => a.updateFramework('f', termsOf(['x', 'y'])), false],
+    ['another role wakes', a => a.updateFramework('f', frameworkOptions(['x', 'y'])), false],
   ]
   for (const [why, change, isOffered] of changes) {
     const { a } = allocator()
@@ -148,7 +159,7 @@ t.test('resources are released from the column that holds them, offered or used'
   join('f')
   a.allocate()
   a.markUsed('f', 'a', 'f', R('cpus:6;mem:100'))
-  const books = () => [shown(a.consumed('f')), told(a.free('a'))]
+  const books = () => [shown(a.consumed('f')), describeOffer(a.free('a'))]
   a.recover('f', 'a', 'f', R('cpus:1'))
   t.strictSame(books(), ['cpus:6;mem:100', 'cpus:1'])
   a.recover('f', 'a', 'f', R('cpus:2'))
@@ -166,7 +177,7 @@ t.test('a role exists while a framework subscribes to it or holds resources in i
   agent('b')
   join('f', {}, 'old')
   a.allocate()
-  a.updateFramework('f', termsOf(['new']))
+  a.updateFramework('f', frameworkOptions(['new']))
   a.recover('f', 'a', 'old', R(ALL))
   t.strictSame(a.roles, ['old', 'new'])
   t.strictSame(
@@ -176,7 +187,7 @@ t.test('a role exists while a framework subscribes to it or holds resources in i
   a.removeAgent('b')
   t.strictSame(a.roles, ['new'])
   a.recover('f', 'a', 'new', R(ALL))
-  a.updateFramework('f', termsOf(['last']))
+  a.updateFramework('f', frameworkOptions(['last']))
   t.strictSame(a.roles, ['last'])
   a.removeFramework('f')
   t.strictSame([a.roles, grants()], [[], []])
@@ -199,7 +210,7 @@ t.test('queries about unknown agents and frameworks return defaults', async t =>
   t.strictSame([[...a.suppressedRoles('f')], [...a.suppressedRoles('no')]], [['f'], []])
   t.strictSame([a.isLent('a', 'cpus'), a.isLent('no', 'cpus')], [true, false])
   t.strictSame(
-    ['a', 'no'].map(id => told(a.asOwned(id, lent('cpus:1')))),
+    ['a', 'no'].map(id => describeOffer(a.asOwned(id, lent('cpus:1')))),
     ['cpus:1', 'lent cpus:1'],
   )
   for (const tell of [
@@ -208,7 +219,7 @@ t.test('queries about unknown agents and frameworks return defaults', async t =>
     () => a.adopt('f', 'no', 'f', R('cpus:1')),
     () => a.release('f', 'no', 'f', R('cpus:1')),
     () => a.updateAgent('no', R(ALL), { hostname: 'no' }),
-    () => a.updateFramework('no', termsOf(['x'])),
+    () => a.updateFramework('no', frameworkOptions(['x'])),
     () => a.setFrameworkActive('no', true),
     () => a.removeFramework('no'),
     () => a.suppress('no', []),
@@ -216,7 +227,7 @@ t.test('queries about unknown agents and frameworks return defaults', async t =>
   ]) {
     tell()
   }
-  t.strictSame([a.roles, shown(a.consumed('f')), told(a.free('a'))], [['f', 'g'], '', ALL])
+  t.strictSame([a.roles, shown(a.consumed('f')), describeOffer(a.free('a'))], [['f', 'g'], '', ALL])
 })
 
 t.test("a framework's own minimum offer size applies while it is set", async t => {
@@ -226,7 +237,7 @@ t.test("a framework's own minimum offer size applies while it is set", async t =
   join('other', modest)
   a.removeFramework('other')
   t.strictSame(grants(), [])
-  a.updateFramework('f', termsOf(['f'], modest))
+  a.updateFramework('f', frameworkOptions(['f'], modest))
   t.strictSame(grants(), [`f a ${ALL}`])
 })
 
@@ -237,7 +248,7 @@ t.test('frameworks added together take turns on unchanged agents', async t => {
     a.allocate()
     for (let i = 0; i < count; i++) join(`f${i}`)
     join('asleep', { suppressed: new Set(['asleep']) })
-    a.addFramework('away', termsOf(['away']), false)
+    a.addFramework('away', frameworkOptions(['away']), false)
     const served = new Set(a.allocate().map(({ frameworkId }) => frameworkId))
     t.strictSame([served.size, served.has('asleep'), served.has('away')], [count, false, false])
   }
@@ -281,7 +292,7 @@ t.test('non-revocable and lent resources form one offer per role', async t => {
 
   const two = allocator()
   two.quota('x', '', 'cpus:2;mem:200')
-  two.a.addFramework('f', termsOf(['x', 'y']), true)
+  two.a.addFramework('f', frameworkOptions(['x', 'y']), true)
   t.strictSame(two.grants(), ['f a cpus:2;mem:200', 'f a cpus:6;mem:600'])
 })
 
@@ -435,7 +446,7 @@ t.test('a role may borrow all of an agent that another waiting role cannot use',
   join('eng', BORROWS)
   join('db', onlyOn('db', 'away'))
   const [first] = a.allocate()
-  t.match(told(first!.resources), /^cpus:4.* \+ lent cpus:3/)
+  t.match(describeOffer(first!.resources), /^cpus:4.* \+ lent cpus:3/)
   a.recover('eng', 'a', 'eng', first!.resources, { refuseSeconds: 5 })
   t.strictSame(grants(), ['eng a lent cpus:7;mem:800'])
 })

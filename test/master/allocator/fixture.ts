@@ -30,9 +30,9 @@ export const Q = (text: string): Quantities =>
       .map(([name = '', amount]) => [name, Math.round(1000 * Number(amount))]),
   )
 
-/** These resources as a loan, beside others that are `forGood`. */
-export const lent = (text: string, forGood = ''): Resources =>
-  R(forGood).add(
+/** These resources as a loan, beside others that are `nonRevocable`. */
+export const lent = (text: string, nonRevocable = ''): Resources =>
+  R(nonRevocable).add(
     Resources.of(
       R(text)
         .list()
@@ -48,13 +48,13 @@ export const shown = (amounts: Quantities | undefined): string | undefined =>
     .join(';')
 
 /** As `cpus:1 + lent cpus:2`. */
-export function told(resources: Resources): string {
+export function describeOffer(resources: Resources): string {
   const loan = shown(resources.revocable().scalars())
   const parts = [shown(resources.nonRevocable().scalars()), loan && `lent ${loan}`]
   return parts.filter(Boolean).join(' + ')
 }
 
-export const termsOf = (
+export const frameworkOptions = (
   roles: readonly string[],
   more: Partial<FrameworkOptions> = {},
 ): FrameworkOptions => ({
@@ -93,13 +93,13 @@ export const optionsOf = (now: () => number): AllocatorOptions => ({
 })
 
 /** Agents are named after their hosts. A framework has one role, which has its name unless the test says otherwise. */
-export class Bed {
+export class AllocatorFixture {
   nowMs = 0
-  readonly books: AllocatorState
+  readonly state: AllocatorState
   readonly tasks: (Borrower & { isEnding: boolean })[] = []
 
   constructor(options: Partial<AllocatorOptions> = {}) {
-    this.books = new AllocatorState({
+    this.state = new AllocatorState({
       ...optionsOf(() => this.nowMs),
       borrowersOn: id => this.tasks.filter(({ agentId }) => agentId === id),
       ...options,
@@ -108,32 +108,32 @@ export class Bed {
 
   addAgent(id: string, total: string | Resources, traits: Partial<AgentTraits> = {}): AgentSlot {
     const agent = new AgentSlot(id, resourcesOf(total), { hostname: id, ...traits })
-    this.books.agents.set(id, agent)
-    this.books.setTotal(agent, undefined, agent.total)
+    this.state.agents.set(id, agent)
+    this.state.setTotal(agent, undefined, agent.total)
     return agent
   }
 
   join(id: string, more: Partial<FrameworkOptions> = {}, role = id): FrameworkSlot {
-    const framework = new FrameworkSlot(id, termsOf([role], more), true)
-    this.books.frameworks.set(id, framework)
-    this.books.countOptions(framework.options, 1)
-    this.books.shares.enter(role, id, framework.isServed(role))
+    const framework = new FrameworkSlot(id, frameworkOptions([role], more), true)
+    this.state.frameworks.set(id, framework)
+    this.state.countOptions(framework.options, 1)
+    this.state.shares.enter(role, id, framework.isServed(role))
     return framework
   }
 
-  agent = (id: string): AgentSlot => this.books.agents.get(id)!
-  framework = (id: string): FrameworkSlot => this.books.frameworks.get(id)!
+  agent = (id: string): AgentSlot => this.state.agents.get(id)!
+  framework = (id: string): FrameworkSlot => this.state.frameworks.get(id)!
   seat = (frameworkId: string) => ({
     frameworkId,
     role: [...this.framework(frameworkId).options.roles][0]!,
   })
 
   offer(id: string, agent: string, resources: string | Resources, sign: 1 | -1 = 1): void {
-    this.books.record(this.agent(agent), this.seat(id), 'offered', resourcesOf(resources), sign)
+    this.state.record(this.agent(agent), this.seat(id), 'offered', resourcesOf(resources), sign)
   }
 
   use(id: string, agent: string, resources: string | Resources, sign: 1 | -1 = 1): void {
-    this.books.record(this.agent(agent), this.seat(id), 'used', resourcesOf(resources), sign)
+    this.state.record(this.agent(agent), this.seat(id), 'used', resourcesOf(resources), sign)
   }
 
   /** Starts a task on a loan. */
@@ -156,9 +156,9 @@ export class Bed {
 
   /** Sets a quota, and keeps the headroom for it. */
   quota(role: string, guarantees: string, limits = '', lends = true): void {
-    const { accounts, headroom, agents } = this.books
+    const { accounts, headroom, agents } = this.state
     accounts.setQuota(role, { guarantees: Q(guarantees), limits: Q(limits), lends })
-    headroom.settle(neededHeadroom(this.books), [...agents.values()], agents.values())
+    headroom.settle(neededHeadroom(this.state), [...agents.values()], agents.values())
   }
 }
 

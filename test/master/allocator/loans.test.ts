@@ -14,29 +14,29 @@ import {
 import { staleOffers, reclaimsForGuarantees } from '../../../src/master/allocator/reclaims.ts'
 import type { FrameworkOptions, Reclaim } from '../../../src/master/allocator/types.ts'
 import type { Resources } from '../../../src/resources/resources.ts'
-import { Bed, BORROWS, lent, onlyOn, Q, R, shown, told } from './fixture.ts'
+import { AllocatorFixture, BORROWS, lent, onlyOn, Q, R, shown, describeOffer } from './fixture.ts'
 
 const ALL = 'cpus:8;mem:800'
 
 const named = (all: readonly Reclaim[]) =>
-  all.map(it => `${it.frameworkId} ${it.agentId} ${told(it.resources)} for ${it.forRole}`)
+  all.map(it => `${it.frameworkId} ${it.agentId} ${describeOffer(it.resources)} for ${it.forRole}`)
 
 /** Framework `x` borrows two CPUs on each agent: on `old` since 1 s, on `young` since 3 s, on `middle` since 2 s. */
 function borrowed() {
-  const bed = new Bed()
-  bed.join('x', BORROWS)
+  const fixture = new AllocatorFixture()
+  fixture.join('x', BORROWS)
   for (const [id, sinceMs] of Object.entries({ old: 1_000, young: 3_000, middle: 2_000 })) {
-    bed.addAgent(id, 'cpus:2')
-    bed.nowMs = sinceMs
-    bed.use('x', id, lent('cpus:2'))
+    fixture.addAgent(id, 'cpus:2')
+    fixture.nowMs = sinceMs
+    fixture.use('x', id, lent('cpus:2'))
   }
-  bed.nowMs = 60_000
+  fixture.nowMs = 60_000
   const wants = (role: string, guarantee: string, terms: Partial<FrameworkOptions> = {}) => {
-    const framework = bed.join(role, terms)
-    bed.quota(role, guarantee)
+    const framework = fixture.join(role, terms)
+    fixture.quota(role, guarantee)
     return framework
   }
-  return { bed, wants, called: () => named(reclaimsForGuarantees(bed.books)) }
+  return { bed: fixture, wants, called: () => named(reclaimsForGuarantees(fixture.state)) }
 }
 
 t.test('for a guarantee, offers are reclaimed first, then the most recent loans', async t => {
@@ -102,9 +102,9 @@ t.test('roles are grouped by the agents that they can use', async t => {
 t.test('nothing is reclaimed for an idle owner, or from the owner itself', async t => {
   const { bed, wants, called } = borrowed()
   const db = wants('db', 'cpus:1')
-  bed.books.accounts.isIncomplete = true
+  bed.state.accounts.isIncomplete = true
   t.strictSame(called(), [])
-  bed.books.accounts.isIncomplete = false
+  bed.state.accounts.isIncomplete = false
   db.hasDemand = false
   t.strictSame(called(), [])
   bed.quota('x', 'cpus:1')
@@ -114,7 +114,7 @@ t.test('nothing is reclaimed for an idle owner, or from the owner itself', async
   bed.use('x', 'young', 'cpus:2')
   t.strictSame(called(), ['x middle lent cpus:1 for db'])
   t.strictSame(
-    Array.from(bed.books.lenders, ({ id }) => id),
+    Array.from(bed.state.lenders, ({ id }) => id),
     ['old', 'middle'],
   )
 })
@@ -128,7 +128,7 @@ t.test("the reclaimed amount grows each second while the owner's demand lasts", 
   db.wake(60_000)
   const at = (ms: number) => {
     bed.nowMs = 60_000 + ms
-    return reclaimsForGuarantees(bed.books).reduce((sum, it) => sum + it.resources.get('cpus'), 0)
+    return reclaimsForGuarantees(bed.state).reduce((sum, it) => sum + it.resources.get('cpus'), 0)
   }
   t.strictSame([0, 999, 1_000, 4_999, 5_000].map(at), [0.004, 0.004, 0.016, 1.024, 5])
   db.wake(65_000, true)
@@ -143,37 +143,39 @@ t.test("the reclaimed amount grows each second while the owner's demand lasts", 
 })
 
 t.test('a stale offer is rescinded only if another framework would receive it', async t => {
-  const after = (change: (bed: Bed) => unknown, terms = {}, total = ALL) => {
-    const bed = new Bed()
-    bed.addAgent('a', total)
-    bed.join('holder')
-    bed.join('f', terms)
-    bed.offer('holder', 'a', total)
-    bed.nowMs = 60_000
-    change(bed)
-    return named(staleOffers(bed.books))
+  const after = (change: (fixture: AllocatorFixture) => unknown, terms = {}, total = ALL) => {
+    const fixture = new AllocatorFixture()
+    fixture.addAgent('a', total)
+    fixture.join('holder')
+    fixture.join('f', terms)
+    fixture.offer('holder', 'a', total)
+    fixture.nowMs = 60_000
+    change(fixture)
+    return named(staleOffers(fixture.state))
   }
   const same = () => {}
   t.strictSame(after(same), [`holder a ${ALL} for f`])
   t.strictSame(
-    after(bed => bed.join('g')),
+    after(fixture => fixture.join('g')),
     [`holder a ${ALL} for f`],
   )
   for (const [why, found] of Object.entries({
-    'the agent is away': after(bed => (bed.agent('a').inactiveReason = 'away')),
-    'it has declined its last offer': after(bed => (bed.framework('f').hasDemand = false)),
-    'it has refused this one': after(bed => bed.refuse('f', 'a', ALL)),
-    'it is at its limit': after(bed => bed.quota('f', '', 'cpus:0')),
+    'the agent is away': after(fixture => (fixture.agent('a').inactiveReason = 'away')),
+    'it has declined its last offer': after(fixture => (fixture.framework('f').hasDemand = false)),
+    'it has refused this one': after(fixture => fixture.refuse('f', 'a', ALL)),
+    'it is at its limit': after(fixture => fixture.quota('f', '', 'cpus:0')),
     'it wants another host': after(same, onlyOn('f', 'b')),
     'all is reserved': after(same, {}, 'cpus(holder):1'),
-    'the offer is used': after(bed => bed.books.use(bed.agent('a'), bed.seat('holder'), R(ALL))),
+    'the offer is used': after(fixture =>
+      fixture.state.use(fixture.agent('a'), fixture.seat('holder'), R(ALL)),
+    ),
   })) {
     t.strictSame(found, [], why)
   }
 })
 
 t.test('a bound that leaves no CPUs or no memory leaves only what is reserved', async t => {
-  const left = (text: string, bound: string) => told(within(R(text), Q(bound)))
+  const left = (text: string, bound: string) => describeOffer(within(R(text), Q(bound)))
   t.equal(left(ALL, 'cpus:2'), 'cpus:2;mem:800')
   t.equal(left(ALL, 'cpus:0'), '')
   t.equal(left(`${ALL};disk(x):5`, 'mem:0'), 'disk:5')
@@ -181,69 +183,78 @@ t.test('a bound that leaves no CPUs or no memory leaves only what is reserved', 
 })
 
 t.test('a role is bounded by its limit and by the guarantees of other roles', async t => {
-  const bed = new Bed()
-  const agent = bed.addAgent('a', ALL)
-  const { options } = bed.join('f')
+  const fixture = new AllocatorFixture()
+  const agent = fixture.addAgent('a', ALL)
+  const { options } = fixture.join('f')
   const bounds = (role: string) => {
-    const { limit, headroom } = boundsOf(bed.books, agent, role)
-    return [shown(limit), shown(headroom), told(portionFor(bed.books, agent, role, options))]
+    const { limit, headroom } = boundsOf(fixture.state, agent, role)
+    return [
+      shown(limit),
+      shown(headroom),
+      describeOffer(portionFor(fixture.state, agent, role, options)),
+    ]
   }
   t.strictSame(bounds('f'), [undefined, undefined, ALL])
-  bed.quota('eng', '', 'cpus:7')
+  fixture.quota('eng', '', 'cpus:7')
   t.strictSame(bounds('f'), [undefined, undefined, ALL])
-  t.strictSame([...bed.books.limited], [])
+  t.strictSame([...fixture.state.limited], [])
   t.strictSame(bounds('eng/dev'), ['cpus:7', undefined, 'cpus:7;mem:800'])
-  t.strictSame([...bed.books.limited], ['eng'])
-  bed.quota('db', 'cpus:3;mem:100')
+  t.strictSame([...fixture.state.limited], ['eng'])
+  fixture.quota('db', 'cpus:3;mem:100')
   t.strictSame(bounds('db/x'), [undefined, undefined, ALL])
   t.strictSame(bounds('eng/dev'), ['cpus:7', 'cpus:5;mem:700', 'cpus:5;mem:700'])
-  bed.quota('web', 'cpus:1')
+  fixture.quota('web', 'cpus:1')
   t.strictSame(bounds('db'), [undefined, 'cpus:7', 'cpus:7;mem:800'])
-  for (const role of ['eng', 'db', 'web']) bed.books.accounts.setQuota(role, undefined)
+  for (const role of ['eng', 'db', 'web']) fixture.state.accounts.setQuota(role, undefined)
   t.strictSame(bounds('f'), [undefined, undefined, ALL])
 })
 
 t.test(
   'headroom of idle owners is lent, together with the resources that are not headroom',
   async t => {
-    const bed = new Bed()
-    const agent = bed.addAgent('a', R(`${ALL};disk(f):9`).add(lent('mem:5')))
-    const loan = (most: string, role = 'f') => told(loanFor(bed.books, agent, role, Q(most)))
+    const fixture = new AllocatorFixture()
+    const agent = fixture.addAgent('a', R(`${ALL};disk(f):9`).add(lent('mem:5')))
+    const loan = (most: string, role = 'f') =>
+      describeOffer(loanFor(fixture.state, agent, role, Q(most)))
     t.equal(loan(ALL), '', 'nothing is kept')
-    bed.quota('db', 'cpus:3;mem:100')
+    fixture.quota('db', 'cpus:3;mem:100')
     t.equal(loan(ALL), 'cpus:5;mem:700 + lent cpus:3', 'the agent has revocable memory itself')
     t.equal(loan('cpus:1'), 'cpus:5;mem:700 + lent cpus:1')
     t.equal(loan('mem:100'), '')
     t.equal(loan(ALL, 'db/x'), '', 'the owner borrows nothing')
-    bed.quota('f', '', 'cpus:4')
+    fixture.quota('f', '', 'cpus:4')
     t.equal(loan(ALL), 'cpus:1;mem:700 + lent cpus:3')
 
-    t.equal(shown(lendable(bed.books)), 'cpus:3;mem:100')
-    bed.quota('strict', 'cpus:1', '', false)
-    t.equal(shown(lendable(bed.books)), 'cpus:3;mem:100')
-    const db = bed.join('db')
-    t.equal(shown(lendable(bed.books)), '')
-    bed.join('f', BORROWS)
-    bed.use('f', 'a', lent('cpus:2'))
-    t.equal(shown(neededHeadroom(bed.books)), 'cpus:4;mem:100')
+    t.equal(shown(lendable(fixture.state)), 'cpus:3;mem:100')
+    fixture.quota('strict', 'cpus:1', '', false)
+    t.equal(shown(lendable(fixture.state)), 'cpus:3;mem:100')
+    const db = fixture.join('db')
+    t.equal(shown(lendable(fixture.state)), '')
+    fixture.join('f', BORROWS)
+    fixture.use('f', 'a', lent('cpus:2'))
+    t.equal(shown(neededHeadroom(fixture.state)), 'cpus:4;mem:100')
     db.hasDemand = false
-    t.equal(shown(neededHeadroom(bed.books)), 'cpus:2;mem:100')
+    t.equal(shown(neededHeadroom(fixture.state)), 'cpus:2;mem:100')
   },
 )
 
 t.test(
   'an owner that declines a too small offer keeps its demand only if loans must be reclaimed',
   async t => {
-    const waits = (left: string, guarantee: string, change?: (bed: Bed) => unknown) => {
-      const bed = new Bed()
-      bed.addAgent('a', 'cpus:4;mem:800')
-      bed.join('x', BORROWS)
-      bed.use('x', 'a', lent('cpus:4'))
-      const db = bed.join('db')
+    const waits = (
+      left: string,
+      guarantee: string,
+      change?: (fixture: AllocatorFixture) => unknown,
+    ) => {
+      const fixture = new AllocatorFixture()
+      fixture.addAgent('a', 'cpus:4;mem:800')
+      fixture.join('x', BORROWS)
+      fixture.use('x', 'a', lent('cpus:4'))
+      const db = fixture.join('db')
       db.lastTaskSize = Q('cpus:2;mem:100')
-      bed.quota('db', guarantee)
-      change?.(bed)
-      return awaitsLoans(bed.books, db, 'db', R(left))
+      fixture.quota('db', guarantee)
+      change?.(fixture)
+      return awaitsLoans(fixture.state, db, 'db', R(left))
     }
     t.ok(waits('cpus:1;mem:100', 'cpus:2'))
     t.ok(waits('cpus:1;mem:1', 'cpus:2;mem:50'), 'one of what it lacks is lent')
@@ -252,10 +263,10 @@ t.test(
     t.notOk(waits('cpus:2;mem:1', 'cpus:3;mem:50'), 'its memory is free')
     t.notOk(waits('cpus:1;mem:100', 'cpus:1'), 'it has left all that it is promised')
     t.notOk(waits('cpus:1;mem:100', ''))
-    t.notOk(waits('cpus:1;mem:100', 'cpus:2', bed => bed.books.lenders.clear()))
-    const declined = (bed: Bed) => {
-      bed.join('twin', {}, 'db')
-      bed.framework('db').hasDemand = false
+    t.notOk(waits('cpus:1;mem:100', 'cpus:2', fixture => fixture.state.lenders.clear()))
+    const declined = (fixture: AllocatorFixture) => {
+      fixture.join('twin', {}, 'db')
+      fixture.framework('db').hasDemand = false
     }
     t.notOk(waits('cpus:1;mem:100', 'cpus:2', declined))
   },
@@ -263,15 +274,15 @@ t.test(
 
 /** Two roles share an agent. `offer` is what `f` gets if all that is free goes to it. */
 function shared(total: string | Resources = ALL, terms: Partial<FrameworkOptions> = BORROWS) {
-  const bed = new Bed()
-  const agent = bed.addAgent('a', total)
-  const f = bed.join('f', terms)
-  bed.join('g')
+  const fixture = new AllocatorFixture()
+  const agent = fixture.addAgent('a', total)
+  const f = fixture.join('f', terms)
+  fixture.join('g')
   const offer = () => {
-    const { offer, refusal } = propose(bed.books, agent, f, 'f', agent.free)
-    return `${refusal ? 'refused: ' : ''}${told(offer)}`
+    const { offer, refusal } = propose(fixture.state, agent, f, 'f', agent.free)
+    return `${refusal ? 'refused: ' : ''}${describeOffer(offer)}`
   }
-  return { bed, f, offer }
+  return { bed: fixture, f, offer }
 }
 
 t.test('a role gets the larger of its share and its guarantee as non-revocable', async t => {
@@ -288,7 +299,7 @@ t.test('a role gets the larger of its share and its guarantee as non-revocable',
   t.equal(offer(), 'cpus:4')
 
   const alone = shared()
-  alone.bed.books.shares.leave('g', 'g')
+  alone.bed.state.shares.leave('g', 'g')
   alone.bed.join('twin', {}, 'f')
   alone.bed.use('twin', 'a', 'cpus:1')
   alone.bed.agent('a').total = R('cpus:20')
@@ -301,10 +312,10 @@ t.test('a framework that declines a split offer may borrow all of it', async t =
   bed.refuse('f', 'a', mixed)
   t.equal(offer(), `lent ${ALL}`)
   f.lastTaskSize = Q('cpus:9')
-  t.equal(offer(), `refused: ${told(mixed)}`, 'its task would not fit')
+  t.equal(offer(), `refused: ${describeOffer(mixed)}`, 'its task would not fit')
   f.lastTaskSize = Q('cpus:8')
   bed.refuse('f', 'a', lent(ALL))
-  t.equal(offer(), `refused: ${told(mixed)}`)
+  t.equal(offer(), `refused: ${describeOffer(mixed)}`)
 
   const plain = shared(ALL, {})
   plain.bed.refuse('f', 'a', ALL)
@@ -317,9 +328,9 @@ t.test('a framework that declines a split offer may borrow all of it', async t =
 t.test('a role that has its share of one resource has no deficit', async t => {
   const { bed } = shared()
   bed.use('f', 'a', 'cpus:1;mem:399')
-  t.equal(shown(missingShare(bed.books, 'f')), 'cpus:3;mem:1')
+  t.equal(shown(missingShare(bed.state, 'f')), 'cpus:3;mem:1')
   bed.use('f', 'a', 'mem:1')
-  t.equal(missingShare(bed.books, 'f'), undefined)
+  t.equal(missingShare(bed.state, 'f'), undefined)
 })
 
 t.test('an agent being reclaimed for a role is lent to that role only', async t => {
@@ -336,8 +347,8 @@ t.test('an agent being reclaimed for a role is lent to that role only', async t 
 
 t.test('a single framework borrows nothing, however many roles it has', async t => {
   const { bed, offer } = shared()
-  bed.books.frameworks.delete('g')
-  bed.books.shares.leave('g', 'g')
-  bed.books.shares.enter('g', 'f', true)
+  bed.state.frameworks.delete('g')
+  bed.state.shares.leave('g', 'g')
+  bed.state.shares.enter('g', 'f', true)
   t.equal(offer(), ALL)
 })

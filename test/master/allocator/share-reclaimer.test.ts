@@ -4,7 +4,7 @@ import t from 'tap'
 import { Balance } from '../../../src/master/allocator/balance.ts'
 import { ShareReclaimer } from '../../../src/master/allocator/share-reclaimer.ts'
 import type { AllocatorOptions, FrameworkOptions } from '../../../src/master/allocator/types.ts'
-import { Bed, BORROWS, lent, onlyOn, Q, told } from './fixture.ts'
+import { AllocatorFixture, BORROWS, lent, onlyOn, Q, describeOffer } from './fixture.ts'
 
 const units = (n: number) => `cpus:${n};mem:${100 * n}`
 
@@ -19,36 +19,36 @@ interface Setting {
 
 /** Framework `big` has the whole cluster: one half for good, on agent `own`, and the other half as a loan. `small` has nothing. */
 function cluster({ losses = { a: [4, 1, 3, 2] }, need, terms, options }: Setting = {}) {
-  const bed = new Bed(options)
-  bed.join('big', BORROWS)
-  const small = bed.join('small', terms)
+  const fixture = new AllocatorFixture(options)
+  fixture.join('big', BORROWS)
+  const small = fixture.join('small', terms)
   if (need) small.lastTaskSize = Q(units(need))
   const half = units(Object.values(losses).flat().length)
-  bed.addAgent('own', half)
-  bed.use('big', 'own', half)
+  fixture.addAgent('own', half)
+  fixture.use('big', 'own', half)
   for (const [id, own] of Object.entries(losses)) {
-    bed.addAgent(id, units(own.length))
-    for (const loss of own) bed.borrow('big', id, `${id}${loss}`, loss, lent(units(1)))
+    fixture.addAgent(id, units(own.length))
+    for (const loss of own) fixture.borrow('big', id, `${id}${loss}`, loss, lent(units(1)))
   }
-  const calls = new ShareReclaimer(bed.books)
+  const calls = new ShareReclaimer(fixture.state)
   /** The tasks that are named now. They are ending from then on. */
   const next = (served: readonly string[] = []) =>
     calls.next(new Set(served)).map(({ forShare }) => {
-      const task = bed.tasks.find(({ taskId }) => taskId === forShare?.taskId)
+      const task = fixture.tasks.find(({ taskId }) => taskId === forShare?.taskId)
       if (task) task.isEnding = true
       return task?.taskId ?? 'an offer'
     })
   const at = (nowMs: number) => {
-    bed.nowMs = nowMs
+    fixture.nowMs = nowMs
     calls.wake()
     return next()
   }
-  return { bed, small, calls, next, at }
+  return { bed: fixture, small, calls, next, at }
 }
 
 t.test('a reclaim names the task, its agent, and the role it is for', async t => {
   const { bed, calls, small } = cluster({ need: 0.25 })
-  const found = calls.next(new Set()).map(it => ({ ...it, resources: told(it.resources) }))
+  const found = calls.next(new Set()).map(it => ({ ...it, resources: describeOffer(it.resources) }))
   t.strictSame(found, [
     {
       frameworkId: 'big',
@@ -106,7 +106,7 @@ t.test(
       ['it has refused the agent', {}, ({ bed }) => bed.refuse('small', 'a', units(4))],
       ['the agent is away', {}, ({ bed }) => (bed.agent('a').inactiveReason = 'away')],
       ['the agent is for another role', {}, ({ bed }) => (bed.agent('a').reclaimingFor = 'x')],
-      ['agents are missing', {}, ({ bed }) => (bed.books.accounts.isIncomplete = true)],
+      ['agents are missing', {}, ({ bed }) => (bed.state.accounts.isIncomplete = true)],
       ['all tasks end already', {}, ({ bed }) => bed.tasks.map(task => (task.isEnding = true))],
     ]
     for (const [why, setting, change] of cases) {
@@ -219,9 +219,9 @@ t.test('an agent is offered again if its task terminated before it was killed', 
   const { bed, small, next } = cluster({ need: 0.25 })
   const agent = bed.agent('a')
   const look = () => {
-    bed.books.changed.clear()
+    bed.state.changed.clear()
     next()
-    return [agent.reclaimingFor, bed.books.changed.has(agent)]
+    return [agent.reclaimingFor, bed.state.changed.has(agent)]
   }
   next()
   small.mayPreempt = false
@@ -238,7 +238,7 @@ t.test(
     t.strictSame(at(0), ['63-37'])
     bed.end('0-100')
     t.strictSame(at(10_000), ['69-31'])
-    t.notOk(bed.books.lenders.has(bed.agent('0-')), 'an agent without loans is forgotten')
+    t.notOk(bed.state.lenders.has(bed.agent('0-')), 'an agent without loans is forgotten')
   },
 )
 
@@ -255,7 +255,7 @@ function withOffer(offer = lent(units(1), units(1)), holder = 'big', setting: Se
 t.test('an offered loan is reclaimed before any task, after a second', async t => {
   const { bed, calls } = withOffer()
   bed.nowMs = 6_000
-  const found = calls.next(new Set()).map(it => ({ ...it, resources: told(it.resources) }))
+  const found = calls.next(new Set()).map(it => ({ ...it, resources: describeOffer(it.resources) }))
   t.strictSame(found, [
     {
       agentId: 'b',
@@ -280,19 +280,19 @@ t.test('an offered loan is reclaimed before any task, after a second', async t =
 
 t.test('a framework with two roles does not preempt its own tasks', async t => {
   const { bed, next } = cluster({ terms: { suppressed: new Set(['small']) } })
-  bed.books.shares.enter('small', 'big', true)
+  bed.state.shares.enter('small', 'big', true)
   t.strictSame(next(), [])
 })
 
 /** Twelve CPUs, of which these frameworks use so many as a loan. Each has a role of its name. */
 function balanceOf(uses: Readonly<Record<string, number>>) {
-  const bed = new Bed()
-  bed.addAgent('a', 'cpus:12')
+  const fixture = new AllocatorFixture()
+  fixture.addAgent('a', 'cpus:12')
   for (const [id, cpus] of Object.entries(uses)) {
-    bed.join(id, BORROWS)
-    if (cpus > 0) bed.use(id, 'a', lent(`cpus:${cpus}`))
+    fixture.join(id, BORROWS)
+    if (cpus > 0) fixture.use(id, 'a', lent(`cpus:${cpus}`))
   }
-  return bed
+  return fixture
 }
 
 const cpus = (n: number) => Q(`cpus:${n}`)
@@ -306,7 +306,7 @@ function most(balance: Balance, from: string, to: string): number {
 
 t.test('a role gets no more than its share, and no role falls below its own', async t => {
   const of = (uses: Record<string, number>, from: string, to: string) =>
-    most(new Balance(balanceOf(uses).books), from, to)
+    most(new Balance(balanceOf(uses).state), from, to)
   t.equal(of({ a: 12, b: 0 }, 'a', 'b'), 6)
   t.equal(of({ a: 11, b: 1, c: 0 }, 'a', 'b'), 3)
   t.equal(of({ a: 6, b: 0, c: 6 }, 'a', 'b'), 2)
@@ -321,7 +321,7 @@ t.test('a role gets no more than its share, and no role falls below its own', as
 })
 
 t.test('each move affects the next one, and a copy is independent', async t => {
-  const balance = new Balance(balanceOf({ a: 10, b: 0, c: 0 }).books)
+  const balance = new Balance(balanceOf({ a: 10, b: 0, c: 0 }).state)
   const both = (of: Balance) => [most(of, 'a', 'b'), most(of, 'a', 'c')]
   t.strictSame(both(balance), [4, 4])
   balance.move('a', 'b', cpus(3), cpus(3))
@@ -330,19 +330,19 @@ t.test('each move affects the next one, and a copy is independent', async t => {
   copy.move('a', 'c', cpus(3), cpus(3))
   t.strictSame([...both(balance), ...both(copy)], [1, 3, 0, 0])
 
-  const teams = new Balance(balanceOf({ 'eng/a': 4, 'eng/b': 0, 'eng/c': 0, ops: 12 }).books)
+  const teams = new Balance(balanceOf({ 'eng/a': 4, 'eng/b': 0, 'eng/c': 0, ops: 12 }).state)
   teams.move('eng/a', 'eng/b', cpus(1), cpus(1))
   t.equal(most(teams, 'ops', 'eng/c'), 2, 'a move between teams gives their department nothing')
-  const rich = new Balance(balanceOf({ 'eng/a': 10, 'eng/b': 0, ops: 0 }).books)
+  const rich = new Balance(balanceOf({ 'eng/a': 10, 'eng/b': 0, ops: 0 }).state)
   rich.move('eng/a', 'eng/b', cpus(2), cpus(2))
   t.equal(most(rich, 'eng/a', 'ops'), 4, 'and takes nothing from it')
 })
 
 t.test('limits and guarantees bound what is reclaimed for a share', async t => {
   const withQuota = (role: string, guarantees: string, limits = '') => {
-    const bed = balanceOf({ a: 12, 'b/x': 0 })
-    bed.quota(role, guarantees, limits)
-    return new Balance(bed.books)
+    const fixture = balanceOf({ a: 12, 'b/x': 0 })
+    fixture.quota(role, guarantees, limits)
+    return new Balance(fixture.state)
   }
   t.equal(most(withQuota('b', '', 'mem:1'), 'a', 'b/x'), 6)
   t.equal(most(withQuota('b', 'cpus:1'), 'a', 'b/x'), 6)
@@ -359,9 +359,9 @@ t.test('limits and guarantees bound what is reclaimed for a share', async t => {
 })
 
 t.test('a role can spare a loan if it has enough of one of its resources', async t => {
-  const bed = balanceOf({ a: 12, b: 0 })
-  bed.addAgent('m', 'mem:100')
-  bed.use('a', 'm', lent('mem:10'))
-  const allows = (loan: string) => new Balance(bed.books).allows('a', 'b', Q(loan), Q(loan))
+  const fixture = balanceOf({ a: 12, b: 0 })
+  fixture.addAgent('m', 'mem:100')
+  fixture.use('a', 'm', lent('mem:10'))
+  const allows = (loan: string) => new Balance(fixture.state).allows('a', 'b', Q(loan), Q(loan))
   t.strictSame(['cpus:1;mem:10', 'mem:10'].map(allows), [true, false])
 })

@@ -2,35 +2,35 @@
 
 import t from 'tap'
 import { explain, why } from '../../../src/master/allocator/why.ts'
-import { Bed, BORROWS, lent, onlyOn, Q, R, shown } from './fixture.ts'
+import { AllocatorFixture, BORROWS, lent, onlyOn, Q, R, shown } from './fixture.ts'
 
 const ALL = 'cpus:4;mem:400'
 
-const said = (bed: Bed, frameworkId = 'f', agentId = 'a') =>
-  why(bed.books, { frameworkId, agentId }).map(({ code, text, amounts, remedy }) =>
+const said = (fixture: AllocatorFixture, frameworkId = 'f', agentId = 'a') =>
+  why(fixture.state, { frameworkId, agentId }).map(({ code, text, amounts, remedy }) =>
     [code, text, shown(amounts), remedy].filter(part => part !== undefined).join(' | '),
   )
-const codes = (bed: Bed, frameworkId = 'f') =>
-  why(bed.books, { frameworkId, agentId: 'a' }).map(
+const codes = (fixture: AllocatorFixture, frameworkId = 'f') =>
+  why(fixture.state, { frameworkId, agentId: 'a' }).map(
     ({ code, amounts }) => `${code} ${shown(amounts)}`,
   )
 
 t.test('framework-wide reasons come before agent-specific ones', async t => {
-  const bed = new Bed({ region: 'eu' })
+  const fixture = new AllocatorFixture({ region: 'eu' })
   const domain = { fault_domain: { region: { name: 'us' }, zone: { name: 'z' } } }
-  bed.addAgent('a', ALL).inactiveReason = 'the agent is drained'
-  bed.addAgent('far', ALL, { domain })
-  bed.addAgent('gpu', `${ALL};gpus:1`)
-  bed.join('f', { ...onlyOn('f', 'other'), suppressed: new Set(['f']) }).active = false
-  bed.join('g')
-  t.strictSame(said(bed), [
+  fixture.addAgent('a', ALL).inactiveReason = 'the agent is drained'
+  fixture.addAgent('far', ALL, { domain })
+  fixture.addAgent('gpu', `${ALL};gpus:1`)
+  fixture.join('f', { ...onlyOn('f', 'other'), suppressed: new Set(['f']) }).active = false
+  fixture.join('g')
+  t.strictSame(said(fixture), [
     "disconnected | the scheduler of the framework is not connected | start the framework's scheduler",
     "suppressed | the framework suppressed offers for role 'f' | the framework must call REVIVE to receive offers again",
     "constraints | the framework's offer constraints exclude the agent | change the framework's offer constraints",
     'agent | the agent is drained',
   ])
   const all = (question: object) =>
-    why(bed.books, question).map(it => `${it.code} ${it.frameworkId} ${it.role} ${it.agentId}`)
+    why(fixture.state, question).map(it => `${it.code} ${it.frameworkId} ${it.role} ${it.agentId}`)
   t.strictSame(all({ role: 'g' }), ['gpus g g gpu', 'region g g far', 'agent g g a'])
   t.strictSame(all({ agentId: 'far' }), [
     'disconnected f f far',
@@ -46,33 +46,33 @@ const LIMIT =
 
 t.test('a limit is reported if it blocks the agent, whoever currently holds it', async t => {
   const limited = (limits: string) => {
-    const bed = new Bed()
-    for (const id of ['a', 'b']) bed.addAgent(id, ALL)
-    bed.join('f', {}, 'eng/dev')
-    bed.join('g')
-    bed.use('f', 'b', 'cpus:1;mem:100')
-    bed.quota('eng', '', limits)
-    return bed
+    const fixture = new AllocatorFixture()
+    for (const id of ['a', 'b']) fixture.addAgent(id, ALL)
+    fixture.join('f', {}, 'eng/dev')
+    fixture.join('g')
+    fixture.use('f', 'b', 'cpus:1;mem:100')
+    fixture.quota('eng', '', limits)
+    return fixture
   }
   const [full, roomy] = [limited('cpus:1'), limited('cpus:2')]
   t.strictSame([said(full), said(roomy), said(full, 'g')], [[LIMIT], [], []])
-  roomy.books.accounts.isIncomplete = true
+  roomy.state.accounts.isIncomplete = true
   t.strictSame(said(roomy), [
     "limit | role 'eng' has a limit, and its usage is unknown until more agents reregister with the new master | cpus:4 | start the missing agents, or mark them gone",
   ])
-  roomy.books.accounts.isIncomplete = false
-  for (const bed of [full, roomy]) bed.use('g', 'a', ALL)
+  roomy.state.accounts.isIncomplete = false
+  for (const fixture of [full, roomy]) fixture.use('g', 'a', ALL)
   t.strictSame(codes(full), ['limit ', `used ${ALL}`])
   t.strictSame(codes(roomy), [`used ${ALL}`])
 })
 
 t.test('a guarantee is reported with its owners and all remedies', async t => {
   const kept = (owners: readonly string[], lenders: readonly string[], terms = {}) => {
-    const bed = new Bed()
-    bed.addAgent('a', 'cpus:1;mem:400')
-    bed.join('f', terms)
-    for (const owner of owners) bed.quota(owner, 'cpus:1', '', lenders.includes(owner))
-    return said(bed)
+    const fixture = new AllocatorFixture()
+    fixture.addAgent('a', 'cpus:1;mem:400')
+    fixture.join('f', terms)
+    for (const owner of owners) fixture.quota(owner, 'cpus:1', '', lenders.includes(owner))
+    return said(fixture)
   }
   const reason = (whose: string, more = '') => [
     `guarantee | the resources are held back for the quota guarantee of ${whose} | cpus:1 | lower that guarantee${more}`,
@@ -94,12 +94,12 @@ t.test('a guarantee is reported with its owners and all remedies', async t => {
 })
 
 t.test("a role's own guarantee is not reported as a reason", async t => {
-  const bed = new Bed()
-  bed.addAgent('a', 'cpus:3;mem:400')
-  bed.join('f', { ...BORROWS, minimum: new Map([['eng/dev', [Q('cpus:2')]]]) }, 'eng/dev')
-  bed.quota('eng', 'cpus:1')
-  bed.quota('x', 'cpus:2')
-  t.strictSame(said(bed), [
+  const fixture = new AllocatorFixture()
+  fixture.addAgent('a', 'cpus:3;mem:400')
+  fixture.join('f', { ...BORROWS, minimum: new Map([['eng/dev', [Q('cpus:2')]]]) }, 'eng/dev')
+  fixture.quota('eng', 'cpus:1')
+  fixture.quota('x', 'cpus:2')
+  t.strictSame(said(fixture), [
     "guarantee | the resources are held back for the quota guarantee of role 'x' | cpus:2 | lower that guarantee",
   ])
 })
@@ -108,12 +108,12 @@ t.test(
   'an agent that is unusable even when empty is reported as reserved or too small',
   async t => {
     const on = (total: string, usedByOthers = '') => {
-      const bed = new Bed({ minimum: [Q('cpus:1')] })
-      bed.addAgent('a', total)
-      bed.join('f')
-      bed.join('g')
-      bed.use('g', 'a', usedByOthers)
-      return said(bed)
+      const fixture = new AllocatorFixture({ minimum: [Q('cpus:1')] })
+      fixture.addAgent('a', total)
+      fixture.join('f')
+      fixture.join('g')
+      fixture.use('g', 'a', usedByOthers)
+      return said(fixture)
     }
     const reserved = (role: string, amounts: string) =>
       `reserved | the resources are reserved for role '${role}' | ${amounts} | unreserve them, or add the framework to role '${role}'`
@@ -131,27 +131,27 @@ t.test(
 t.test(
   'the holders of a full agent are reported with the amounts the framework could use',
   async t => {
-    const bed = new Bed({ minimum: [Q('cpus:1')] })
-    const agent = bed.addAgent('a', 'cpus:6;cpus(g):2;cpus(h):1')
-    for (const id of ['f', 'g', 'h', 'i']) bed.join(id)
-    bed.offer('f', 'a', 'cpus:1')
-    bed.nowMs = 2_000
-    bed.offer('g', 'a', 'cpus:2;cpus(g):2')
-    bed.use('g', 'a', 'cpus:1')
-    bed.use('h', 'a', 'cpus(h):1')
-    bed.use('i', 'a', lent('cpus:2'))
-    bed.nowMs = 5_400
+    const fixture = new AllocatorFixture({ minimum: [Q('cpus:1')] })
+    const agent = fixture.addAgent('a', 'cpus:6;cpus(g):2;cpus(h):1')
+    for (const id of ['f', 'g', 'h', 'i']) fixture.join(id)
+    fixture.offer('f', 'a', 'cpus:1')
+    fixture.nowMs = 2_000
+    fixture.offer('g', 'a', 'cpus:2;cpus(g):2')
+    fixture.use('g', 'a', 'cpus:1')
+    fixture.use('h', 'a', 'cpus(h):1')
+    fixture.use('i', 'a', lent('cpus:2'))
+    fixture.nowMs = 5_400
     const offers = [
       'offered | the resources have been offered to this framework for 5 s | cpus:1 | framework f must accept or decline the offer',
       'offered | the resources have been offered to framework g for 3 s | cpus:2 | framework g must accept or decline the offer',
       'used | the resources are in use by tasks of framework g | cpus:1',
     ]
     const usual = [...offers, 'used | the resources are in use by tasks of framework i | cpus:2']
-    t.strictSame(said(bed), usual)
+    t.strictSame(said(fixture), usual)
     agent.reclaimingFor = 'h'
-    t.strictSame(said(bed), usual)
+    t.strictSame(said(fixture), usual)
     agent.reclaimingFor = 'f'
-    t.strictSame(said(bed), [
+    t.strictSame(said(fixture), [
       ...offers,
       "used | the resources are in use by tasks of framework i, some of which are being preempted because role 'f' is below its fair share | cpus:2",
     ])
@@ -160,11 +160,11 @@ t.test(
 
 t.test('free memory without CPUs is explained by the reason that blocks the CPUs', async t => {
   const needingCpus = (total: string) => {
-    const bed = new Bed()
-    bed.addAgent('a', total)
-    bed.join('f').recordTask(Q('cpus:1;mem:1'))
-    bed.join('g')
-    return bed
+    const fixture = new AllocatorFixture()
+    fixture.addAgent('a', total)
+    fixture.join('f').recordTask(Q('cpus:1;mem:1'))
+    fixture.join('g')
+    return fixture
   }
   const full = needingCpus(ALL)
   full.use('g', 'a', 'cpus:4;mem:100')
@@ -181,55 +181,55 @@ t.test('free memory without CPUs is explained by the reason that blocks the CPUs
 })
 
 t.test('free disk alone is explained by each missing resource', async t => {
-  const bed = new Bed()
-  bed.addAgent('a', 'cpus:1;disk:9')
-  bed.join('f')
-  bed.join('g')
-  bed.use('g', 'a', 'cpus:1;disk:4')
-  t.strictSame(codes(bed), [], 'it may have a use for the disk')
-  bed.refuse('f', 'a', 'disk:5')
-  bed.quota('f', '', 'cpus:0')
-  t.strictSame(codes(bed), ['limit ', 'used cpus:1', 'refused disk:5'])
+  const fixture = new AllocatorFixture()
+  fixture.addAgent('a', 'cpus:1;disk:9')
+  fixture.join('f')
+  fixture.join('g')
+  fixture.use('g', 'a', 'cpus:1;disk:4')
+  t.strictSame(codes(fixture), [], 'it may have a use for the disk')
+  fixture.refuse('f', 'a', 'disk:5')
+  fixture.quota('f', '', 'cpus:0')
+  t.strictSame(codes(fixture), ['limit ', 'used cpus:1', 'refused disk:5'])
 })
 
 t.test('an unanswered offer is distinguished from a declined one', async t => {
-  const bed = new Bed()
-  bed.addAgent('a', ALL)
-  bed.nowMs = 900
+  const fixture = new AllocatorFixture()
+  fixture.addAgent('a', ALL)
+  fixture.nowMs = 900
   const refusal = { role: 'f', resources: R(ALL), untilMs: 5_000, wasUnanswered: true }
-  bed.join('f').refusals.add('a', refusal, 0)
-  t.strictSame(said(bed), [
+  fixture.join('f').refusals.add('a', refusal, 0)
+  t.strictSame(said(fixture), [
     `refused | the framework did not answer an offer of these resources; it has to wait for another 5 s | ${ALL} | the framework can call REVIVE to be offered them immediately`,
   ])
 })
 
 t.test('nothing is lent on an agent that is being reclaimed for another role', async t => {
-  const bed = new Bed()
-  const agent = bed.addAgent('a', ALL)
-  bed.join('f', BORROWS)
-  bed.join('g')
-  bed.use('f', 'a', 'cpus:1;mem:100')
-  t.strictSame(said(bed), [])
+  const fixture = new AllocatorFixture()
+  const agent = fixture.addAgent('a', ALL)
+  fixture.join('f', BORROWS)
+  fixture.join('g')
+  fixture.use('f', 'a', 'cpus:1;mem:100')
+  t.strictSame(said(fixture), [])
   agent.reclaimingFor = 'g'
-  t.strictSame(said(bed), [
+  t.strictSame(said(fixture), [
     "returning | resources of the agent are being reclaimed for role 'g', which is below its fair share | cpus:2;mem:200 | wait until the preempted tasks have terminated",
   ])
-  t.strictSame(said(bed, 'g'), [])
+  t.strictSame(said(fixture, 'g'), [])
 })
 
 t.test('an explanation lists served frameworks in allocation order, then the others', async t => {
-  const bed = new Bed()
-  const agent = bed.addAgent('a', ALL)
-  bed.join('asleep', { suppressed: new Set(['asleep']) })
-  bed.join('f')
-  bed.join('g')
+  const fixture = new AllocatorFixture()
+  const agent = fixture.addAgent('a', ALL)
+  fixture.join('asleep', { suppressed: new Set(['asleep']) })
+  fixture.join('f')
+  fixture.join('g')
   const rows = () =>
-    explain(bed.books, 'a').map(({ frameworkId, role, reason }) => [frameworkId, role, reason])
+    explain(fixture.state, 'a').map(({ frameworkId, role, reason }) => [frameworkId, role, reason])
   const asleep = ['asleep', 'asleep', "the framework suppressed offers for role 'asleep'"]
   const both = (reason?: string) => [['g', 'g', reason], ['f', 'f', reason], asleep]
-  bed.use('f', 'a', 'cpus:1')
+  fixture.use('f', 'a', 'cpus:1')
   t.strictSame(rows(), both())
-  bed.use('f', 'a', 'cpus:3;mem:400')
+  fixture.use('f', 'a', 'cpus:3;mem:400')
   t.strictSame(rows(), both('the agent has no free resources'))
   agent.inactiveReason = 'the agent is drained'
   t.strictSame(rows(), both('the agent is drained'))

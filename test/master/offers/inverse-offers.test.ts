@@ -36,7 +36,7 @@ t.test('an inverse offer names the agent and its unavailability', async t => {
   await c.world.advance(200)
   const address = { hostname: 'host-1', ip: '10.0.1.1', port: 5051 }
   const [asked] = scheduler.of('INVERSE_OFFERS')
-  const [id] = c.books.state.inverseOffers.keys()
+  const [id] = c.masterContext.state.inverseOffers.keys()
   t.strictSame(asked?.inverse_offers.inverse_offers, [
     {
       id: { value: id },
@@ -49,6 +49,6 @@ t.test('an inverse offer names the agent and its unavailability', async t => {
   ])
   c.world.crash(scheduler.address)
   await c.settle()
-  t.equal(c.books.state.inverseOffers.size, 0)
-  t.equal(c.books.state.agents.get(agent.id!)!.inverseOffers.size, 0)
+  t.equal(c.masterContext.state.inverseOffers.size, 0)
+  t.equal(c.masterContext.state.agents.get(agent.id!)!.inverseOffers.size, 0)
 })

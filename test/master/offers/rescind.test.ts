@@ -7,7 +7,7 @@ import type { InverseOffer } from '../../../src/messages/offer.ts'
 import { parseResources } from '../../../src/resources/parse.ts'
 import { Resources } from '../../../src/resources/resources.ts'
 import { MemoryDisk } from '../../../src/sim/memory-storage.ts'
-import { called, said } from '../requests.ts'
+import { called, responseText } from '../requests.ts'
 import {
   Cluster,
   executor,
@@ -96,7 +96,7 @@ t.test('a new weight rescinds all offers if a framework is active in its role', 
   all[0]!.say({ type: 'REVIVE' })
   await c.settle()
   t.strictSame(await set({ a: 4 }), [], 'nothing has changed')
-  t.equal(c.books.allocator.share('a'), 1 / 4)
+  t.equal(c.masterContext.allocator.share('a'), 1 / 4)
 })
 
 t.test('an offer is rescinded when its framework leaves the role', async t => {
@@ -207,12 +207,12 @@ t.test(
     c.world.crash(executors.address)
     await begin()
     t.strictSame(hosts(await asked(tasks)), [['host-2']])
-    t.equal(c.books.state.inverseOffers.size, 1)
+    t.equal(c.masterContext.state.inverseOffers.size, 1)
     const back = await c.subscribed(executors.info)
     t.strictSame(hosts(await asked(back)), [['host-2']])
     c.world.crash(back.address)
     await c.settle()
-    t.equal(c.books.state.inverseOffers.size, 1)
+    t.equal(c.masterContext.state.inverseOffers.size, 1)
   },
 )
 
@@ -222,7 +222,7 @@ t.test(
     const { c, tasks, asked, begin } = await scheduled()
     await begin()
     const [[first] = []] = await asked(tasks)
-    const answeredAt = c.books.nowSeconds()
+    const answeredAt = c.masterContext.nowSeconds()
     tasks.say({ type: 'ACCEPT_INVERSE_OFFERS', accept_inverse_offers: {} })
     const accept_inverse_offers = { inverse_offer_ids: [first!.id] }
     tasks.say({ type: 'ACCEPT_INVERSE_OFFERS', accept_inverse_offers })
@@ -294,11 +294,11 @@ t.test('a reclaim affects only offers and tasks that hold the lent resources', a
   )
   await c.settle()
   const named: Reclaim[] = []
-  t.capture(c.books.allocator, 'reclaims', () => named.splice(0))
+  t.capture(c.masterContext.allocator, 'reclaims', () => named.splice(0))
   const taken = async (more: Partial<Reclaim>) => {
     const about = { agentId: agent.id!, frameworkId: batch.id!, role: 'batch', forRole: 'db' }
     named.push({ ...about, resources: lent('cpus:1'), ...more })
-    reclaimResources(c.books)
+    reclaimResources(c.masterContext)
     await c.settle()
     const killed = agent.of('kill_task').map(({ task_id }) => task_id.value)
     agent.heard.length = 0
@@ -319,7 +319,11 @@ t.test('a drain that ends with its agent is written once, and survives a failove
   const c = await Cluster.start({ disk: new MemoryDisk(), syncMs: 5 })
   const agent = await c.registered()
   const agent_id = { value: agent.id }
-  const writes = t.capture(c.books, 'registry', c.books.registry.bind(c.books))
+  const writes = t.capture(
+    c.masterContext,
+    'registry',
+    c.masterContext.registry.bind(c.masterContext),
+  )
   await Promise.all([1, 2].map(() => called(c, 'DRAIN_AGENT', { agent_id })))
   await c.world.advance(500)
   t.strictSame(
@@ -337,6 +341,12 @@ t.test('a drain that ends with its agent is written once, and survives a failove
     ],
   })
   t.equal(await called(c, 'MARK_AGENT_GONE', { agent_id }), '200')
-  t.match(await said(c, `/files/read?path=/x&agent_id=${agent.id}`), /^404 Agent host-1.* is gone/)
-  t.strictSame([c.books.state.recoveredAgents.size, c.books.state.agentsExpected], [0, 0])
+  t.match(
+    await responseText(c, `/files/read?path=/x&agent_id=${agent.id}`),
+    /^404 Agent host-1.* is gone/,
+  )
+  t.strictSame(
+    [c.masterContext.state.recoveredAgents.size, c.masterContext.state.agentsExpected],
+    [0, 0],
+  )
 })

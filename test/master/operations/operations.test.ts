@@ -495,7 +495,7 @@ t.test('pending operations of frameworks and operators are listed', async t => {
   db.operate([await c.offer(db)], reserve('cpus:1;disk:300', 'op'), create(volume('v')))
   await c.settle()
   await operator(c, 'RESERVE_RESOURCES', { agent_id, resources: reserved('mem:5') })
-  const uuids = [...c.books.state.agents.get(agent.id!)!.operations.keys()]
+  const uuids = [...c.masterContext.state.agents.get(agent.id!)!.operations.keys()]
   const row = (index: number, more: object) => ({
     uuid: uuids[index],
     state: 'OPERATION_PENDING',
@@ -536,7 +536,8 @@ t.test('resources of tasks and executors are in use only until they terminate', 
   const own = { command: undefined, executor: executor('e', 'cpus:0.5') }
   await c.running(web, agent, 't1', own)
   await c.running(web, agent, 't2')
-  const used = () => inUse(c.books, c.books.state.agents.get(agent.id!)!).map(describe)
+  const used = () =>
+    inUse(c.masterContext, c.masterContext.state.agents.get(agent.id!)!).map(describe)
   t.strictSame(used(), ['cpus:1; mem:32', 'cpus:1; mem:32', 'cpus:0.5'])
   web.acknowledges = false
   agent.update('t1', 'TASK_FINISHED')

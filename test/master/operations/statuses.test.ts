@@ -6,7 +6,7 @@ import type { Resource } from '../../../src/messages/resource.ts'
 import { describe } from '../../../src/resources/format.ts'
 import { parseResources } from '../../../src/resources/parse.ts'
 import { MemoryDisk } from '../../../src/sim/memory-storage.ts'
-import { called, said } from '../requests.ts'
+import { called, responseText } from '../requests.ts'
 import {
   Cluster,
   type ClusterOptions,
@@ -76,8 +76,8 @@ t.test('an agent is told who requested an operation', async t => {
   const { c, agent, db, operate } = await cluster()
   await operate(reserve('cpus:1'))
   const form = `slaveId=${agent.id}&resources=${JSON.stringify(reserved('mem:1'))}`
-  await said(c, '/reserve', form, { principal: 'ops' })
-  await said(c, '/reserve', form)
+  await responseText(c, '/reserve', form, { principal: 'ops' })
+  await responseText(c, '/reserve', form)
   t.strictSame(
     agent.of('apply_operation').map(({ framework_id, by }) => [framework_id?.value, by]),
     [
@@ -151,7 +151,7 @@ t.test(
     await status(0, 'OPERATION_FAILED', 3)
     t.strictSame(await status(0, 'OPERATION_FINISHED', 4), ['FAILED'])
     t.equal(db.operationStatuses.at(-1)?.state, 'OPERATION_FAILED')
-    const { stored, total } = c.books.state.agents.get(agent.id!)!
+    const { stored, total } = c.masterContext.state.agents.get(agent.id!)!
     t.strictSame(
       [describe(stored.reserved()), total.equals(stored)],
       ['mem(reservations: [(DYNAMIC,db)]):1', true],
@@ -198,7 +198,7 @@ t.test('a reregistering agent may have dropped some operations and finished othe
     agent.of('apply_operation').map(({ uuid }) => uuids.indexOf(uuid)),
     [0, 1, 2, 3, 3],
   )
-  t.equal(c.books.state.agents.get(agent.id!)!.total.reserved('db').get('cpus'), 4)
+  t.equal(c.masterContext.state.agents.get(agent.id!)!.total.reserved('db').get('cpus'), 4)
   t.strictSame(told(db), ['gone OPERATION_FINISHED uuid', 'kept OPERATION_FINISHED uuid'])
 })
 
@@ -214,7 +214,7 @@ t.test('pending operations are dropped if the agent reregisters with an older ve
     `next OPERATION_ERROR Agent ${agent.id} has an older version, which does not support operations. Upgrade it to use RESERVE`,
   ])
   t.strictSame(await listed(), [])
-  t.ok(c.books.state.agents.get(agent.id!)!.total.reserved().isEmpty)
+  t.ok(c.masterContext.state.agents.get(agent.id!)!.total.reserved().isEmpty)
 })
 
 t.test('a result waits ten minutes for a framework that a new master does not know', async t => {
@@ -348,7 +348,7 @@ t.test('each kind of operation is listed with its role, amounts and volumes', as
   while (agent.store.waiting.length > 0) await perform()
   t.strictSame(await listed(), [])
   t.equal(
-    describe(c.books.state.agents.get(agent.id!)!.total.reserved()),
+    describe(c.masterContext.state.agents.get(agent.id!)!.total.reserved()),
     describe(agent.store.resources.reserved()),
   )
   t.match(
@@ -443,7 +443,7 @@ t.test("a role's own reservations are released, refined ones first", async t => 
     await called(c, 'RESERVE_RESOURCES', { agent_id: { value: agents[at]!.id }, resources })
   }
   t.equal(
-    await said(c, '/give-back', `role=db&agent=${agents[0]!.id}&keep_data=true`),
+    await responseText(c, '/give-back', `role=db&agent=${agents[0]!.id}&keep_data=true`),
     '200 host-1: ports was released\nhost-1: cpus:2 was released\nhost-1: cpus:2 was released',
   )
   t.strictSame(
@@ -461,12 +461,12 @@ t.test("a role's own reservations are released, refined ones first", async t => 
   for (const { runtime } of agents) c.world.crash(runtime.address)
   await c.settle()
   t.equal(
-    await said(c, '/give-back', 'role=db&keep_data=true'),
+    await responseText(c, '/give-back', 'role=db&keep_data=true'),
     '200 skipped 2 disconnected agents, whose volumes may hold data',
   )
   await c.world.advance(100_000)
   t.equal(
-    await said(c, '/give-back', 'role=db&keep_data=false'),
+    await responseText(c, '/give-back', 'role=db&keep_data=false'),
     '200 2 agents are disconnected; their reservations are released when they reconnect',
   )
 })
@@ -476,7 +476,7 @@ t.test('at most five of the volumes that block a release are named', async t => 
   await operator('RESERVE_RESOURCES', { resources: reserved('disk:600') })
   await operator('CREATE_VOLUMES', { volumes: 'a b c d e f'.split(' ').map(id => volume(id)) })
   t.equal(
-    await said(c, '/give-back', 'role=db&keep_data=true'),
+    await responseText(c, '/give-back', 'role=db&keep_data=true'),
     "409 Volumes may hold data for role 'db': a, b, c, d, e",
   )
 })
@@ -491,7 +491,7 @@ t.test('a reregistered agent releases resources in use once their tasks terminat
   await c.settle()
   c.world.network.reset(agent.runtime.address)
   await c.world.advance(1_000)
-  for (const role of ['db', 'web']) await said(c, '/give-back', `role=${role}`)
+  for (const role of ['db', 'web']) await responseText(c, '/give-back', `role=${role}`)
   const left = async () => {
     await c.settle()
     const { holdings, giving_back } = await c.json('/holdings')
@@ -509,7 +509,7 @@ t.test(
     const c = await Cluster.start()
     const agent = await c.registered(MACHINE)
     // An agent of today remembers origins, and has none yet.
-    c.books.state.agents.get(agent.id!)!.origins = []
+    c.masterContext.state.agents.get(agent.id!)!.origins = []
     const db = await c.subscribed({ name: 'db', roles: ['db/x', 'db'], ...MULTI_ROLE }, ['db/x'])
     const web = await c.subscribed({ name: 'web', roles: ['ops', 'web/x'], ...MULTI_ROLE })
     db.operate([await c.offer(db)], reserve('cpus:1'))
@@ -519,10 +519,10 @@ t.test(
       reservations: [{ type: 'DYNAMIC', role: 'web', principal: 'p' }],
     }))
     const form = `slaveId=${agent.id}&resources=${JSON.stringify(resources)}`
-    await said(c, '/reserve', form, { principal: 'p' })
+    await responseText(c, '/reserve', form, { principal: 'p' })
     const shown = async () =>
       (await c.json('/holdings')).holdings.map(({ made, maker, principal, frameworks }: never) => ({
-        isRecent: Math.abs(made - c.books.nowSeconds()) < 5,
+        isRecent: Math.abs(made - c.masterContext.nowSeconds()) < 5,
         maker,
         principal,
         frameworks,
@@ -543,7 +543,7 @@ t.test(
     db.say({ type: 'TEARDOWN' })
     await c.settle()
     t.strictSame(await shown(), [ofDb({ exists: false }), ofWeb])
-    c.books.state.removedFrameworks.clear()
+    c.masterContext.state.removedFrameworks.clear()
     t.strictSame(await shown(), [ofDb({}), ofWeb], 'a new master cannot know yet')
   },
 )
@@ -568,7 +568,7 @@ t.test('a shared volume is in use until the last of its tasks has ended', async 
   for (const id of ['a', 'b']) {
     agent.update(id, 'TASK_FINISHED')
     await c.settle()
-    free.push(c.books.allocator.free(agent.id!).get('disk'))
+    free.push(c.masterContext.allocator.free(agent.id!).get('disk'))
   }
   t.strictSame(free, [900, 1000])
 })

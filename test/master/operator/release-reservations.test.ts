@@ -35,7 +35,8 @@ async function cluster() {
     await c.settle()
     return [response.status, bodyText(response)] as const
   }
-  const total = () => describe(c.books.state.agents.get(agent.id!)!.total).split('; ').sort()
+  const total = () =>
+    describe(c.masterContext.state.agents.get(agent.id!)!.total).split('; ').sort()
   return { c, agent, db, giveBack, total }
 }
 

@@ -124,7 +124,7 @@ t.test('a borrowing task is preempted once, with a message that names the owner'
     forRole: 'db',
   }
   // Which loans have to come back is the allocator's decision, with tests of its own.
-  Object.assign(c.books.allocator, { reclaims: () => [reclaim] })
+  Object.assign(c.masterContext.allocator, { reclaims: () => [reclaim] })
   await c.world.advance(20_000)
   t.match(agent.of('kill_task'), [
     {
@@ -159,7 +159,7 @@ t.test('an offer without the reclaimed resources is not rescinded', async t => {
     forRole: 'db',
   }
   // The allocator names a loan until it is back, and the task takes its time to end.
-  Object.assign(c.books.allocator, { reclaims: () => [reclaim] })
+  Object.assign(c.masterContext.allocator, { reclaims: () => [reclaim] })
   await c.world.advance(20_000)
   t.match(agent.of('kill_task'), [{ task_id: { value: 'borrower' } }])
   t.strictSame(scheduler.of('RESCIND'), [])
@@ -183,7 +183,7 @@ t.test('offers are rescinded first, and tasks are preempted only for the remaind
   }
   const told = async (...reclaims: Reclaim[]) => {
     const all = [reclaims]
-    Object.assign(c.books.allocator, { reclaims: () => all.shift() ?? [] })
+    Object.assign(c.masterContext.allocator, { reclaims: () => all.shift() ?? [] })
     await c.world.advance(6_000)
     return {
       rescinded: scheduler.of('RESCIND').length,

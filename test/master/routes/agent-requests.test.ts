@@ -19,7 +19,7 @@ import type { Task } from '../../../src/messages/task.ts'
 import { AgentTerminals } from '../../../src/messages/terminal.ts'
 import { AgentUsage } from '../../../src/messages/usage.ts'
 import { MemoryDisk } from '../../../src/sim/memory-storage.ts'
-import { said } from '../requests.ts'
+import { responseText } from '../requests.ts'
 import { Cluster, type FakeAgent, request, task } from '../cluster.ts'
 
 /** Framework `a` runs `x` and `y` on agent `one`; `b` runs `x` there, and `z` on `two`. Agent `idle` runs nothing. */
@@ -124,12 +124,18 @@ t.test('cached usage of an unresponsive agent is shown for 30 seconds', async t 
   c.world.pause(two.runtime.address)
   const late = 'no answer within 300 ms'
   t.strictSame(await after(29_000), [1, late])
-  t.equal(await said(c, '/usage/history?framework=b&task=z'), `502 Agent ${two.id} (two): ${late}.`)
+  t.equal(
+    await responseText(c, '/usage/history?framework=b&task=z'),
+    `502 Agent ${two.id} (two): ${late}.`,
+  )
   c.world.unpause(two.runtime.address)
   await after(2_000)
   c.world.pause(two.runtime.address)
   t.strictSame(await after(30_000), [0, late])
-  t.match(await said(c, '/usage/history?framework=b'), /^400 Expecting 'framework=' and 'task='/)
+  t.match(
+    await responseText(c, '/usage/history?framework=b'),
+    /^400 Expecting 'framework=' and 'task='/,
+  )
 })
 
 t.test('an agent without running tasks may omit its task list', async t => {
@@ -178,9 +184,10 @@ t.test('a terminal belongs to its opener, and can be resized without input', asy
   const lines = (await opened).stream![Symbol.asyncIterator]()
   const next = async () => JSON.parse(Buffer.from((await lines.next()).value).toString())
   const path = `/terminal/input?terminal=${(await next()).terminal}`
-  const type = (query: string, body = '') => said(c, path + query, body, { isOperator: true })
-  t.equal(await said(c, path, 'ls'), '404 This terminal is closed.')
-  t.equal(await said(c, '/terminal/input', 'ls'), '404 This terminal is closed.')
+  const type = (query: string, body = '') =>
+    responseText(c, path + query, body, { isOperator: true })
+  t.equal(await responseText(c, path, 'ls'), '404 This terminal is closed.')
+  t.equal(await responseText(c, '/terminal/input', 'ls'), '404 This terminal is closed.')
   for (const size of ['rows=x1&columns=1', 'rows=1&columns=1x', 'columns=1']) {
     t.match(await type(`&${size}`), /^400 /, size)
   }
@@ -205,14 +212,14 @@ t.test('terminals that are being opened count for the limit', async t => {
   let answer: (body: object) => void = () => {}
   const waiting = new Promise<object>(resolve => (answer = resolve))
   const { c, form, open } = await shell(() => waiting)
-  t.match(await said(c, '/terminal', form.replace('task=t', 'task=')), /^400 Expecting/)
+  t.match(await responseText(c, '/terminal', form.replace('task=t', 'task=')), /^400 Expecting/)
   for (let i = 0; i < 100; i++) void open()
   await c.settle()
-  t.match(await said(c, '/terminal', form), /^503 100 terminals are open/)
+  t.match(await responseText(c, '/terminal', form), /^503 100 terminals are open/)
   answer({})
   await c.settle()
   t.equal(
-    await said(c, '/terminal', form),
+    await responseText(c, '/terminal', form),
     '409 Agent host-1 refused to open a terminal: no reason was given',
   )
 })

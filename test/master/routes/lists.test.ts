@@ -125,7 +125,7 @@ t.test('the ETag changes only when the rows change', async t => {
 
 t.test('changes are tracked only while lists are requested', async t => {
   const { c, agents } = await lists()
-  const { changes } = c.books.state
+  const { changes } = c.masterContext.state
   await c.registered()
   t.equal(changes.take(), undefined)
   t.equal((await agents()).total, 1)
@@ -171,7 +171,7 @@ async function answered() {
   const at = { ms: 0, stepMs: 0 }
   const timers: { readonly atMs: number; readonly run: () => unknown }[] = []
   const m: MasterContext = {
-    ...c.books,
+    ...c.masterContext,
     monotonicMs: () => (at.ms += at.stepMs),
     delay: (ms, run) => {
       timers.push({ atMs: at.ms + ms, run })
@@ -241,7 +241,7 @@ t.test('a busy master serves slightly stale lists', async t => {
 t.test('lists are dropped a minute after the last request', async t => {
   const { c, at, get, run, timers } = await answered()
   await get('/list/agents')
-  const { changes } = c.books.state
+  const { changes } = c.masterContext.state
   run(30_000)
   at.ms = 30_000
   await get('/list/agents')

@@ -11,7 +11,7 @@ import { Files } from '../../../src/messages/files.ts'
 import type { Task } from '../../../src/messages/task.ts'
 import { AgentTasks } from '../../../src/messages/task-details.ts'
 import { parseResources } from '../../../src/resources/parse.ts'
-import { answerTo, called, said } from '../requests.ts'
+import { answerTo, called, responseText } from '../requests.ts'
 import { Cluster, JSON_TYPE, PARTITION_AWARE, request, task } from '../cluster.ts'
 
 const NO_PATH = "400 Expecting 'path=value' in query."
@@ -43,7 +43,7 @@ t.test('a master shows its own log, and no other file', async t => {
       `400 Failed to parse length: Failed to convert '${given}' to number.`,
     ]),
   ]) {
-    t.equal(await said(c, path), answer, path)
+    t.equal(await responseText(c, path), answer, path)
   }
   t.strictSame((await c.get('/files/download?path=/master/log')).headers, {
     'content-type': 'application/octet-stream',
@@ -83,7 +83,7 @@ t.test('sandbox reads require integer ranges, and time out after four seconds', 
   const agent = await c.registered()
   agent.runtime.spawn(new Echo(), 'files')
   const query = `agent_id=${agent.id}&path=/x`
-  const read = (more: string) => said(c, `/files/read?${query}&${more}`)
+  const read = (more: string) => responseText(c, `/files/read?${query}&${more}`)
   t.equal(await read('offset=-1&length=-1'), '200 {"offset":0,"data":"-1 -1"}')
   t.equal(await read('offset=120&length=0'), '200 {"offset":0,"data":"120 0"}')
   for (const given of NOT_NUMBERS) {
@@ -126,9 +126,10 @@ t.test('an operator names the grace period of a kill in seconds', async t => {
   const agent = await c.registered()
   const scheduler = await c.subscribed(PARTITION_AWARE)
   await c.running(scheduler, agent, 't1')
-  const kill = (more: string) => said(c, '/kill', `framework=${scheduler.id}&task=t1${more}`)
+  const kill = (more: string) =>
+    responseText(c, '/kill', `framework=${scheduler.id}&task=t1${more}`)
   const missing = "400 Expecting 'framework=' and 'task=' in the request body."
-  t.equal(await said(c, '/kill', `framework=${scheduler.id}`), missing)
+  t.equal(await responseText(c, '/kill', `framework=${scheduler.id}`), missing)
   for (const grace of ['1.', '.5', '-1', '1x', 'x1', '1.x', '1000000', '1.1234567891']) {
     const why = `400 Failed to parse grace: '${grace}' is not a number of seconds below 1000000.`
     t.equal(await kill(`&grace=${grace}`), why)
@@ -168,7 +169,7 @@ t.test('the command of a task is fetched from its agent, or a reason is given', 
   t.strictSame(await shown('t1'), { ...about, command })
   t.strictSame(await shown('t2'), without('its agent no longer has the task'))
   t.equal(
-    await said(c, '/task?framework=x'),
+    await responseText(c, '/task?framework=x'),
     "400 Expecting 'framework=' and 'task=' in the query.",
   )
   c.world.pause(agent.runtime.address)
@@ -202,7 +203,7 @@ t.test('the deadlines of a task are sorted by time, and disappear when it termin
   }
   await called(c, 'UPDATE_MAINTENANCE_SCHEDULE', { schedule: { windows: [window] } })
   t.strictSame(await deadlines(), ['maintenance 50', 'completion 110'])
-  await said(c, '/kill', `framework=${scheduler.id}&task=t1&grace=40`)
+  await responseText(c, '/kill', `framework=${scheduler.id}&task=t1&grace=40`)
   t.strictSame(await deadlines(), ['maintenance 50', 'completion 110'], 'the kill has not begun')
   for (const id of ['t1', 't2']) agent.update(id, 'TASK_KILLING', { timestamp: 20 })
   t.strictSame(await deadlines(), ['maintenance 50', 'kill 60', 'completion 110'])
@@ -254,23 +255,29 @@ t.test('retained output is served as text without a partial character, or as bas
     t.strictSame(await output(`task=t${i}&encoding=base64`), { ...about, stderr })
   }
   t.strictSame((await c.json('/task?framework=F&task=t0')).hostname, undefined)
-  t.equal(await said(c, '/files/read?path=/x&agent_id=S'), "404 Agent 'S' is not registered.")
+  t.equal(
+    await responseText(c, '/files/read?path=/x&agent_id=S'),
+    "404 Agent 'S' is not registered.",
+  )
   for (const query of ['framework=F', 'task=t0']) {
     const missing = "400 Expecting 'framework=' and 'task=' in the query."
-    t.equal(await said(c, `/task/output?${query}`), missing)
+    t.equal(await responseText(c, `/task/output?${query}`), missing)
   }
-  t.match(await said(c, '/task/output?framework=F&task=t0&encoding=x'), /^400 .*utf8, base64/)
+  t.match(
+    await responseText(c, '/task/output?framework=F&task=t0&encoding=x'),
+    /^400 .*utf8, base64/,
+  )
 
   const agent = await c.registered()
   await c.running(await c.subscribed(framework), agent, 't0')
   t.equal(
-    await said(c, '/task/output?framework=F&task=t0'),
+    await responseText(c, '/task/output?framework=F&task=t0'),
     "404 No output of task 't0' was retained.",
     'the task runs again',
   )
   const none = await Cluster.start({ flags: { kept_tails: '0B' } })
   t.match(
-    await said(none, '/task/output?framework=F&task=t0'),
+    await responseText(none, '/task/output?framework=F&task=t0'),
     /^404 This master retains no task output/,
   )
 })
@@ -280,18 +287,24 @@ t.test('a body that is not a valid document is rejected with the reason', async 
   const noText = Uint8Array.of(0xff)
   const quota = '400 Failed to parse set quota request JSON'
   for (const body of ['null', '5', '"a"']) {
-    t.equal(await said(c, '/quota', body), `${quota} '${body}': Unexpected JSON type parsed`)
+    t.equal(
+      await responseText(c, '/quota', body),
+      `${quota} '${body}': Unexpected JSON type parsed`,
+    )
   }
-  t.match(await said(c, '/quota', noText), new RegExp(`^${quota} '': .*UTF-8`, 'i'))
-  t.match(await said(c, '/machine/up', noText), /^400 .*UTF-8/i)
-  t.match(await said(c, '/machine/up', '[{'), /^400 syntax error at line 1/)
-  t.match(await said(c, '/machine/up', '{}'), /^400 Failed to convert JSON into a list of machines/)
-  const nested = await said(c, '/quota/a/b', '', { method: 'DELETE' })
+  t.match(await responseText(c, '/quota', noText), new RegExp(`^${quota} '': .*UTF-8`, 'i'))
+  t.match(await responseText(c, '/machine/up', noText), /^400 .*UTF-8/i)
+  t.match(await responseText(c, '/machine/up', '[{'), /^400 syntax error at line 1/)
+  t.match(
+    await responseText(c, '/machine/up', '{}'),
+    /^400 Failed to convert JSON into a list of machines/,
+  )
+  const nested = await responseText(c, '/quota/a/b', '', { method: 'DELETE' })
   t.equal(
     nested,
     "400 Failed to remove quota for path '/master/quota/a/b': Role 'a/b' has no quota set",
   )
-  const master = await said(c, '/quota/master/x', '', { method: 'DELETE' })
+  const master = await responseText(c, '/quota/master/x', '', { method: 'DELETE' })
   t.match(master, /'\/master\/quota\/master\/x': Role 'master\/x' has no/)
 })
 
@@ -375,5 +388,5 @@ t.test('the operator API accepts calls with empty lists, and brings machines up'
   const { start_time, elected_time } = await answerTo(c, 'GET_MASTER')
   const state = await c.json('/state')
   t.strictSame([start_time, elected_time], [state.start_time, state.elected_time])
-  t.ok(Math.abs(elected_time - c.books.nowSeconds()) < 5)
+  t.ok(Math.abs(elected_time - c.masterContext.nowSeconds()) < 5)
 })

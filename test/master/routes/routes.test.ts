@@ -224,7 +224,7 @@ t.test('cached parts of a response are never stale', async t => {
   }
   /** The lists as they are when everything is looked at. */
   const listed = () => {
-    const lists = new LiveLists(c.books)
+    const lists = new LiveLists(c.masterContext)
     runSteps(lists.fill())
     const page = <Row extends AnyRow>(list: LiveList<Row>, kind: ListKind<Row>) =>
       runSteps(list.page(queryOf(kind, new URLSearchParams()) as ListQuery<Row>))
@@ -236,13 +236,17 @@ t.test('cached parts of a response are never stale', async t => {
   const changed = async (what: string) => {
     await c.settle()
     const answers = await told()
-    const views = new StateViews(c.books)
+    const views = new StateViews(c.masterContext)
     const parsed = (pieces: Steps<Pieces>) => JSON.parse(String(runSteps(pieces)))
     const state = parsed(views.state({ startedAtMs: 0, electedAtMs: 0 }))
     t.match(state, answers.state, what)
     t.strictSame(answers.summary, parsed(views.summary()), what)
     t.strictSame(answers.slaves, parsed(views.slaves(() => true)), what)
-    t.strictSame(answers.api, parsed(new ApiState(c.books, 'json').answer('GET_STATE')), what)
+    t.strictSame(
+      answers.api,
+      parsed(new ApiState(c.masterContext, 'json').answer('GET_STATE')),
+      what,
+    )
     t.strictSame(answers.lists, JSON.parse(JSON.stringify(listed())), what)
     const text = JSON.stringify(answers)
     t.ok(text !== before, `${what}: this is seen`)

@@ -255,7 +255,7 @@ t.test('an acknowledgement for another agent is ignored', async t => {
   scheduler.acknowledge({ ...status, agent_id: { value: other.id! } })
   await c.settle()
   t.strictSame(other.of('status_update_acknowledgement'), [])
-  t.equal(c.books.state.frameworks.get(scheduler.id!)?.tasks.size, 1)
+  t.equal(c.masterContext.state.frameworks.get(scheduler.id!)?.tasks.size, 1)
   const metrics = await c.json('/metrics/snapshot')
   t.equal(metrics['master/invalid_status_update_acknowledgements'], 1)
 })

@@ -48,8 +48,8 @@ async function cluster() {
 
 t.test('a drained agent in the operator API and in /slaves', async t => {
   const { c, call, agent, drain_info } = await cluster()
-  const { registeredAtMs } = c.books.state.agents.get(agent.id!)!
-  const { since_ms: since } = c.books.registryView.deactivated.get(agent.id!)!
+  const { registeredAtMs } = c.masterContext.state.agents.get(agent.id!)!
+  const { since_ms: since } = c.masterContext.registryView.deactivated.get(agent.id!)!
   const pid = 'slave(1)@10.0.1.1:5051'
   const reserved = { role: 'db', ...RESERVED }
   const inUse = [held('cpus', 1.5), held('mem', 32)]
@@ -120,7 +120,7 @@ t.test('a drained agent in the operator API and in /slaves', async t => {
 
 t.test('a framework in the operator API and in /frameworks', async t => {
   const { c, call, agent, other, scheduler } = await cluster()
-  const { registeredAtMs, offers } = c.books.state.frameworks.get(scheduler.id!)!
+  const { registeredAtMs, offers } = c.masterContext.state.frameworks.get(scheduler.id!)!
   const registered_time = { nanoseconds: Math.round(registeredAtMs) * 1e6 }
   const [offer] = offers.values()
   const framework_id = { value: scheduler.id }
@@ -211,7 +211,7 @@ t.test('a framework in the operator API and in /frameworks', async t => {
 
   scheduler.say({ type: 'TEARDOWN' })
   await c.settle()
-  const { unregisteredAtMs } = [...c.books.state.completedFrameworks][0]!
+  const { unregisteredAtMs } = [...c.masterContext.state.completedFrameworks][0]!
   const { offers: _, allocated_resources: _used, offered_resources: _offered, ...rest } = entry
   t.strictSame(await call('GET_FRAMEWORKS'), {
     frameworks: [],
@@ -231,7 +231,7 @@ t.test('the master in the operator API', async t => {
   const { start_time, elected_time, master_info } = await call('GET_MASTER')
   t.ok(start_time < elected_time)
   t.strictSame(master_info, {
-    id: c.books.info.id,
+    id: c.masterContext.info.id,
     ip: 0x0100000a,
     port: 5050,
     pid: 'master@10.0.0.1:5050',

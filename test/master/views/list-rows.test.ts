@@ -46,8 +46,8 @@ t.test('rows of active and inactive agents', async t => {
   unfit.say('pong', { agent_id: { value: unfit.id! }, unfit: 'the disk is full' })
   await c.settle()
 
-  const { agents } = c.books.state
-  const { unreachable, gone: allGone } = c.books.registryView
+  const { agents } = c.masterContext.state
+  const { unreachable, gone: allGone } = c.masterContext.registryView
   const row = (of: typeof busy, state: string) => ({
     id: of.id,
     hostname: of.options.hostname,
@@ -80,7 +80,7 @@ t.test('rows of active and inactive agents', async t => {
   t.ok(overview.elected_time > overview.start_time && overview.start_time > 1.7e9)
   t.strictSame(overview, {
     version: '1.12.0',
-    id: c.books.info.id,
+    id: c.masterContext.info.id,
     cluster: 'prod',
     leader: { hostname: 'master.example', port: 5050 },
     start_time: overview.start_time,
@@ -139,7 +139,7 @@ t.test('rows of frameworks, and of recovered agents', async t => {
   ended.say({ type: 'TEARDOWN' })
   await c.settle()
 
-  const { frameworks, completedFrameworks, agents } = c.books.state
+  const { frameworks, completedFrameworks, agents } = c.masterContext.state
   const row = (of: typeof known, state: string) => ({
     id: of.id,
     name: of.info.name,

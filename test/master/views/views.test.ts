@@ -14,7 +14,7 @@ import type { Why } from '../../../src/messages/why.ts'
 import { parseResources } from '../../../src/resources/parse.ts'
 import { Resources } from '../../../src/resources/resources.ts'
 import { MemoryDisk } from '../../../src/sim/memory-storage.ts'
-import { answerTo, called, said } from '../requests.ts'
+import { answerTo, called, responseText } from '../requests.ts'
 import {
   Cluster,
   executor,
@@ -127,7 +127,7 @@ t.test('a framework is shown with all its info and its registration times', asyn
   t.equal(plain.role, '*')
   const again = async () => {
     await c.world.advance(10_000)
-    const now = c.books.nowSeconds()
+    const now = c.masterContext.nowSeconds()
     scheduler.subscribe()
     await c.settle()
     const [{ registered_time, reregistered_time }] = await shown()
@@ -249,8 +249,8 @@ t.test('incrementally updated lists equal rebuilt ones', async t => {
     max_completed_tasks_per_framework: '1',
     max_completed_frameworks: '1',
   })
-  const watched = new LiveLists(c.books)
-  c.books.state.changes.start()
+  const watched = new LiveLists(c.masterContext)
+  c.masterContext.state.changes.start()
   runSteps(watched.fill())
   const all = (lists: LiveLists) => ({
     agents: [one, two].map(({ id }) => lists.agents.get(id)),
@@ -260,15 +260,15 @@ t.test('incrementally updated lists equal rebuilt ones', async t => {
     sizes: [lists.tasks.size, lists.agents.size, lists.frameworks.size, lists.offers.size],
     active: Object.values(lists.active).map(sums => sums.amounts),
   })
-  const frameworks = new Set(c.books.state.frameworks.values())
+  const frameworks = new Set(c.masterContext.state.frameworks.values())
   const [tasks, offers] = [new Set<object>(), new Set<string>()]
   const after = async (what: string) => {
     await c.settle()
     for (const framework of frameworks)
       for (const { task } of framework.tasks.values()) tasks.add(task)
-    for (const id of c.books.state.offers.keys()) offers.add(id)
+    for (const id of c.masterContext.state.offers.keys()) offers.add(id)
     t.ok(runSteps(watched.refresh()))
-    const anew = new LiveLists(c.books)
+    const anew = new LiveLists(c.masterContext)
     runSteps(anew.fill())
     t.strictSame(all(watched), all(anew), what)
     return all(watched)
@@ -308,7 +308,7 @@ t.test('incrementally updated lists equal rebuilt ones', async t => {
   await after('a framework has ended')
   b.say({ type: 'TEARDOWN' })
   t.strictSame((await after('a framework is forgotten')).sizes, [1, 2, 1, 0])
-  c.books.state.changes.stop()
+  c.masterContext.state.changes.stop()
   t.notOk(runSteps(watched.refresh()), 'nobody has noted the changes')
 })
 
@@ -317,7 +317,7 @@ t.test('long lists are built in steps, so that the master can serve other reques
   await c.registered({ resources: 'cpus:2000;mem:4096' })
   const scheduler = await c.subscribed()
   const offer = await c.offer(scheduler)
-  const steps = () => [...new LiveLists(c.books).fill()].length
+  const steps = () => [...new LiveLists(c.masterContext).fill()].length
   const before = steps()
   const many = Array.from({ length: 200 }, (_, i) => task(`t${i}`, offer, using('cpus:1')))
   scheduler.accept([offer], many)
@@ -330,7 +330,7 @@ t.test('the overview names five disconnected members, and the latest failure', a
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed()
-  const now = c.books.nowSeconds()
+  const now = c.masterContext.nowSeconds()
   for (const [id, timestamp] of Object.entries({ old: now - 1e4, last: now, first: now - 9 })) {
     await c.running(scheduler, agent, id)
     agent.update(id, 'TASK_FAILED', { timestamp })
@@ -428,7 +428,7 @@ t.test('equal reasons of several agents are merged, with their sum and latest ex
     'ops',
   ])
   await c.settle()
-  const nowSeconds = c.books.nowSeconds()
+  const nowSeconds = c.masterContext.nowSeconds()
   for (const [i, seconds] of [100, 600, 50].entries()) {
     picky.decline([offerOf(picky, agents[i]!)], seconds)
   }
@@ -475,7 +475,7 @@ t.test('without a blocking reason the explanation says that an offer is next', a
   const c = await Cluster.start()
   const agent = await c.registered()
   // Between a change and the allocation that follows it.
-  t.capture(c.books.allocator, 'allocate', () => [])
+  t.capture(c.masterContext.allocator, 'allocate', () => [])
   const { id } = await c.subscribed({ name: 'web' })
   t.strictSame((await c.json('/why?framework=web')).reasons, [
     {
@@ -534,7 +534,7 @@ t.test('the explanation of a task finds its last run, in any framework', async t
   t.match(await c.json('/why?task=a3'), { reasons: [{ framework: 'a', reason: /: second$/ }] })
   const { task: last } = await c.json(`/task?framework=${a.id}&task=a3`)
   t.match(last.statuses, { length: 1 })
-  t.match(await said(c, '/why?task=none'), /^404/)
+  t.match(await responseText(c, '/why?task=none'), /^404/)
   c.world.crash(one.runtime.address)
   await c.reregister(reborn(c, one, one.runtime.address))
   t.match(await c.json('/why?agent=host-1'), { about: `agent host-1 (${one.id})`, agents: 1 })
