@@ -240,14 +240,14 @@ t.test('why no leader is found', async t => {
   await s.world.advance(9_000)
   t.equal(
     finder.detector.trouble,
-    `no leading master is found: ${A} and ${B} answer that nobody leads; ${C} does not answer`,
+    `no leading master found: ${A} and ${B} report no leader; ${C} does not respond`,
   )
   // A firewall, or a leader that calls itself by an address that is good only on its own machine.
   s.elect(C)
   await s.world.advance(10_000)
   t.match(
     finder.detector.trouble,
-    `${A} says that ${C} leads; ${B} says that ${C} leads; ${C} does not answer`,
+    `${A} says that ${C} leads; ${B} says that ${C} leads; ${C} does not respond`,
   )
   t.strictSame(finder.heard, [])
   s.start(C)
@@ -281,7 +281,7 @@ t.test('a leader is asked by its second address only if the first one is silent'
   t.equal(leader, undefined)
   t.equal(
     whyNoLeader(responses),
-    'standby:1 says that 10.0.0.1:1 leads; 10.0.0.1:1 and name:1 do not answer',
+    'standby:1 reports 10.0.0.1:1 as the leader; 10.0.0.1:1 and name:1 do not respond',
   )
   t.same((await search([], () => Promise.resolve(undefined))).leader, undefined)
 })
@@ -382,7 +382,7 @@ t.test('a detector names only real addresses when it finds no leader', async t =
     await s.world.advance(3_900)
     t.equal(finder.detector.trouble, undefined)
     await s.world.advance(200)
-    t.equal(finder.detector.trouble, `no leading master is found: ${A} answers that nobody leads`)
+    t.equal(finder.detector.trouble, `no leading master found: ${A} reports no leader`)
     t.equal('known' in master.asked[1]!, 'leader' in said)
   }
 })
@@ -398,7 +398,7 @@ t.test('a detector remembers the sixteen masters that were named last', async t 
   s.kill(A)
   await s.world.advance(10_000)
   const silent = [A, ...masters.slice(5)].join(', ')
-  const why = `no leading master is found: ${silent} and ${masters[4]} do not answer`
+  const why = `no leading master found: ${silent} and ${masters[4]} do not respond`
   t.equal(finder.detector.trouble, why)
 })
 
@@ -442,5 +442,5 @@ t.test('the second address of a leader is asked once the first is known to be si
 
 t.test('a master that is elected and does not lead yet is told as such', async t => {
   const said = new Map([[A, { leads: false, leader: [A], masters: [] }]])
-  t.equal(whyNoLeader(said), `${A} is about to lead`)
+  t.equal(whyNoLeader(said), `${A} is elected and still recovering`)
 })

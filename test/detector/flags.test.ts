@@ -26,7 +26,7 @@ t.test('a master has to be named, and ZooKeeper may be', async t => {
   t.strictSame([flags.master.group, flags.zk.group], ['Cluster', 'State'])
   t.match(
     t.throws(() => parseMasters('h:x')),
-    { hint: /^Write host:port/ },
+    { hint: /^Use host:port/ },
   )
 })
 

@@ -92,7 +92,7 @@ t.test('what is not understood leads nobody astray', async t => {
     zk.put(`${NODE}1`, wrong)
     await world.advance(1_000)
     t.strictSame(finder.heard, [], wrong)
-    t.ok(log.messages('warn').some(text => text.includes('is not understood')))
+    t.ok(log.messages('warn').some(text => text.includes('failed to parse')))
   }
 })
 

@@ -24,9 +24,7 @@ t.test('a leader that is cut off from the others ends, and these know of none', 
   )
   world.partition([first], others)
   await world.advance(20_000)
-  t.match(world.fatalities, [
-    { error: { message: /^too few of the other masters have confirmed/ } },
-  ])
+  t.match(world.fatalities, [{ error: { message: /^no quorum of masters has renewed/ } }])
   t.strictSame(told.slice(-2), [`at ${first}`, undefined])
   await world.stop()
 })

@@ -183,5 +183,8 @@ t.test('a single process always leads, and one that may not lead stops', async t
   const alone = leadsAlone('master', 'me')
   t.equal(alone.leader(), 'me')
   assertHeld(alone)
-  t.throws(() => assertHeld({ ...alone, holds: () => false }), /^another master may lead by now$/)
+  t.throws(
+    () => assertHeld({ ...alone, holds: () => false }),
+    /^another master may have become the leader$/,
+  )
 })

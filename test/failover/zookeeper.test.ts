@@ -49,7 +49,7 @@ t.test('a leader that ZooKeeper does not hear ends before another one leads', as
   await trio.world.until(ended, 'the leader ends', 2 * SESSION_MS)
   t.equal(trio.leader, undefined)
   t.match(trio.world.fatalities, [
-    { error: { message: /^ZooKeeper may have let another scheduler lead/ } },
+    { error: { message: /^ZooKeeper may have elected another scheduler/ } },
   ])
   await trio.world.until(() => trio.leader !== undefined, 'another leader', 2 * SESSION_MS)
   t.not(trio.leader, first)

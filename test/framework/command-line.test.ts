@@ -39,7 +39,7 @@ t.test(
     t.strictSame(master({}), [
       '127.0.0.1:5050',
       '',
-      'example: trying the master at 127.0.0.1:5050. Another one is given as the first argument, or by MESOS_MASTER.\n',
+      'example: trying the master at 127.0.0.1:5050. Pass another address as the first argument, or in MESOS_MASTER.\n',
     ])
     t.match(master({}, '--help'), ['exit 0', /^Usage: example .*\n\nAn example\.\n/, /^$/])
     for (const words of [['a:b:c'], ['--master=a:b:c'], ['--other']]) {

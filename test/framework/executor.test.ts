@@ -256,7 +256,7 @@ t.test('a state arrives, whatever is said with it', async t => {
   executor.update({ task_id: { value: 'a' }, state: 'TASK_FINISHED', data })
   await world.advance(10)
   const last = agent.of('UPDATE').at(-1)!.update.status
-  t.match(last, { state: 'TASK_FINISHED', message: '(its data left out: more than 1MB)' })
+  t.match(last, { state: 'TASK_FINISHED', message: '(its data omitted: larger than 1MB)' })
   t.equal(last.data, undefined)
   await world.stop()
 })

@@ -151,7 +151,7 @@ t.test('a scheduler that only runScheduler could tell where its master is says s
   await world.advance(10)
   t.ok(await ended)
   const errors = log.records.map(({ fields }) => fields['error'])
-  t.match(errors.at(-1), { message: /not known where the master is/, hint: /runScheduler/ })
+  t.match(errors.at(-1), { message: /address of the master is unknown/, hint: /runScheduler/ })
 })
 
 t.test('every event reaches its callback', async t => {
@@ -354,7 +354,7 @@ t.test('more than one call can say is refused where it is said', async t => {
   const large = tasks.map(task => ({ ...task, data: 'A'.repeat(48 << 20) }))
   t.throws(() => scheduler.launch(offer, large), {
     name: 'UserError',
-    message: /^What these offers are accepted for is described in \d+ bytes, and 32MB are the most/,
+    message: /^The list of operations is \d+ bytes when encoded, and the limit is 32MB/,
   })
   scheduler.launch(offer, tasks)
   await world.advance(10)
@@ -364,8 +364,10 @@ t.test('more than one call can say is refused where it is said', async t => {
 
 t.test('what is asked for a role is asked for a role of its own', async t => {
   const { master, scheduler, world } = await connected()
-  t.throws(() => scheduler.suppress(['nope']), { message: /'nope' is no role of this framework/ })
-  t.throws(() => scheduler.revive(['*', 'nope']), { message: /'nope' is no role/ })
+  t.throws(() => scheduler.suppress(['nope']), {
+    message: /'nope' is not a role of this framework/,
+  })
+  t.throws(() => scheduler.revive(['*', 'nope']), { message: /'nope' is not a role/ })
   scheduler.updateFramework({ roles: ['*', 'b'] })
   scheduler.suppress(['b'])
   scheduler.updateFramework({ roles: ['*'], principal: 'other', checkpoint: true })

@@ -114,11 +114,11 @@ t.test('the log tells of two seconds of silence, twice a minute, and of its end'
   await world.advance(1_850)
   t.strictSame(warnings(), [])
   await world.advance(100)
-  t.strictSame(warnings(), ['no answer yet'])
+  t.strictSame(warnings(), ['no response yet'])
   await world.advance(29_000)
   t.strictSame(warnings(), [])
   await world.advance(16_000)
-  t.strictSame(warnings(), ['no answer yet'])
+  t.strictSame(warnings(), ['no response yet'])
   client.answer(AT_A)
   const { length } = client.asked
   await world.advance(60_000)
@@ -144,7 +144,7 @@ t.test('a connection is told only after a warning', async t => {
 t.test('a server that is away is told as such', async t => {
   const { start, warnings } = scene(t)
   const client = await start(new Client(AT_A))
-  t.strictSame([warnings(), client.lost[0]], [['it does not answer'], false])
+  t.strictSame([warnings(), client.lost[0]], [['the server does not respond'], false])
 })
 
 t.test('the log says what the masters answer, if none of them leads', async t => {
@@ -152,8 +152,8 @@ t.test('the log says what the masters answer, if none of them leads', async t =>
   runtimes[0]!.spawn(new Detector({ id: 'a', leader: undefined, masters: () => [A] }), DETECTOR_ID)
   const client = await start(new Client().look([A]))
   await world.advance(20_000)
-  const why = `no leading master is found: ${A} answers that nobody leads; trying again`
-  t.strictSame(warnings(), ['no answer yet', why])
+  const why = `no leading master found: ${A} reports no leader; trying again`
+  t.strictSame(warnings(), ['no response yet', why])
   await world.advance(35_000)
   t.strictSame(warnings(), [why])
   client.answer(AT_A)

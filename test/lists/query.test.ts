@@ -40,13 +40,13 @@ t.test('no page has more than 1000 rows', async t => {
 })
 
 t.test('the refusal of a query says what is expected', async t => {
-  const numbers = "Expecting whole numbers from 0 on as 'offset' and 'limit'."
+  const numbers = "Expecting non-negative integers as 'offset' and 'limit'."
   for (const wrong of ['offset=-1', 'limit=1.5', 'limit=x', 'offset=1e3', 'limit=1234567890123456'])
     t.equal(asked(wrong), numbers, wrong)
   t.match(asked('state=failed,ended'), /^There is no state 'ended'\. Expecting one or more of act/)
   t.equal(
     asked('sort=-size'),
-    "Nothing is sorted by 'size'. Expecting one of id, name, framework, hostname, state, role, message, " +
-      "health, started, ended, cpus, gpus, mem, disk, with '-' in front for the largest first.",
+    "Unknown sort key 'size'. Expecting one of id, name, framework, hostname, state, role, message, " +
+      "health, started, ended, cpus, gpus, mem, disk, with a '-' prefix for descending order.",
   )
 })

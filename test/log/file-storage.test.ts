@@ -223,7 +223,7 @@ t.test('records that arrive while a sync is under way share the next', async t =
 t.test('after a failed sync nothing is taken any more, and nothing is tried again', async t => {
   const failures = [
     { code: 'EIO', what: 'input/output error', hint: /dmesg/ },
-    { code: 'ENOSPC', what: 'no space left on device', hint: /Make room/ },
+    { code: 'ENOSPC', what: 'no space left on device', hint: /Free space/ },
   ]
   for (const { code, what, hint } of failures) {
     const directory = join(t.testdir(), `log-${code}`)
@@ -278,7 +278,7 @@ t.test('a full disk has no room for reserved space, but takes what still fits', 
   await storage.persist([write(10, 'y'.repeat(150))])
   await t.rejects(storage.persist([write(11, 'x'.repeat(400))]), {
     code: 'store_failed',
-    hint: /Make room/,
+    hint: /Free space/,
   })
   await storage.close()
   const again = new FileStorage({ directory })
@@ -533,11 +533,11 @@ t.test('the index of a segment shows that the segment behind it is missing', asy
   rmSync(last)
   await t.rejects(opened(options), {
     code: 'data_damaged',
-    message: /segment behind it is missing/,
+    message: /next segment is missing/,
   })
   bytes[60]! ^= 1
   writeFileSync(last, bytes.subarray(0, 200))
-  await t.rejects(opened(options), { code: 'data_damaged', message: /begins with has a wrong/ })
+  await t.rejects(opened(options), { code: 'data_damaged', message: /first batch has a wrong/ })
 })
 
 t.test('a damaged log is put aside, also after a crash in the middle', async t => {
@@ -551,7 +551,11 @@ t.test('a damaged log is put aside, also after a crash in the middle', async t =
   for (const died of ['at first', 'at last']) {
     writeFileSync(join(options.directory, 'starting-over'), '')
     const again = new FileStorage(options)
-    await t.rejects(open(again), { code: 'data_damaged', message: /being put aside/ }, died)
+    await t.rejects(
+      open(again),
+      { code: 'data_damaged', message: /moved a damaged log aside/ },
+      died,
+    )
     await again.startOver()
     const { acceptor, records } = await open(again)
     t.same(records, [{ type: 'metadata', status: 'RECOVERING', promised: 0 }])

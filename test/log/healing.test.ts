@@ -55,7 +55,7 @@ t.test('a bit flips in any file of a replica that is down: it has all again', as
     const got = await read(e, damaged, end).catch((error: unknown) => String(error))
     t.strictSame(got, all, `seed ${seed}`)
     if (damaged.log!.warnings.some(warning => /put aside/.test(warning))) putAside++
-    if (e.logger.messages('info').includes('the damaged value is written anew')) healed++
+    if (e.logger.messages('info').includes('repaired the damaged value')) healed++
     // The mended value is there the next time, and the log goes on with the other two.
     e.crash(damaged, 'kept')
     await e.start(damaged)

@@ -47,19 +47,19 @@ t.test('where a replica may vote', async t => {
   for (const [home, now, version] of may)
     t.equal(refusal(home, now, version), undefined, JSON.stringify([home, now]))
   const mayNot: [Home, Home, RegExp, number?][] = [
-    [alone('a:1'), list('a:1', ...three), /written by a master alone.*--masters=a:1.*--add/],
+    [alone('a:1'), list('a:1', ...three), /written by a single master.*--masters=a:1.*--add/],
     [list('a:1', 'a:1'), list('a:1', ...three), /by the masters a:1, .*--add/],
     [alone('a:1'), live('a:1', 2), /a quorum of 2/],
     [alone('a:1'), { ...list('a:1', 'a:1', 'b:1'), quorum: 1 }, /is now to be that of a:1,b:1\./],
     [
       { ...list('a:1', 'a:1', 'b:1'), quorum: 1 },
       alone('a:1'),
-      /that of one alone\. Start it with/,
+      /that of a single master\. Start it with/,
     ],
     [live('a:1', 2), live('a:1', 1), /with a quorum of 2, .* quorum of 1\. Start it as before/],
     [live('a:1', 3), list('a:1', ...three), /Start it as before/],
     [list('a:1', 'a:1'), list('b:1', 'b:1'), /belongs to the process at a:1/, 1],
-    [list('a:1', ...three), alone('a:1'), /Alone it would write another log/],
+    [list('a:1', ...three), alone('a:1'), /its log would diverge/],
     [list('a:1', ...three), list('a:1', 'a:1', 'b:1', 'd:1'), /mesos-log members/],
     [list('a:1', ...three), live('a:1', 3), /a quorum of 3/],
     [live('a:1', 2), alone('a:1'), /Alone/],

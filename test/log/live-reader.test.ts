@@ -105,7 +105,7 @@ t.test('a log that is being put aside is not taken for a whole one', async t => 
   await storage.persist([written(0)])
   await storage.close()
   writeFileSync(join(directory, 'starting-over'), '')
-  const being = { damage: { code: 'data_damaged', message: /being put aside/ } }
+  const being = { damage: { code: 'data_damaged', message: /moved a damaged log aside/ } }
   t.match(await viewLog(directory), being)
   const empty = t.testdir({ 'starting-over': '' })
   t.match(await viewLog(empty), being, 'when all of it is aside')

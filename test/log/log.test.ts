@@ -206,7 +206,7 @@ t.test('an election beyond the highest proposal fails, and says why', async t =>
   await e.start()
   await t.rejects(e.run(e.writer(0).start()), { code: 'FAILED' })
   const errors = e.logger.records.filter(record => record.level === 'error')
-  t.match(errors[0]?.fields['error'], { code: 'data_damaged', message: /no writer any more/ })
+  t.match(errors[0]?.fields['error'], { code: 'data_damaged', message: /cannot elect a writer/ })
 })
 
 t.test('alone: nobody but its own log speaks to the replica', async t => {
@@ -240,7 +240,7 @@ t.test('strangers are ignored, with a warning now and then', async t => {
   for (let i = 0; i < 20; i++) {
     t.same(await e.run(outside.ask('promise', { proposal: 99 })), { type: 'ignored' })
   }
-  const said = () => e.logger.messages('warn').filter(m => /outside the ensemble/.test(m)).length
+  const said = () => e.logger.messages('warn').filter(m => /that is not a member/.test(m)).length
   t.equal(said(), 1)
   await e.world.advance(60_000)
   t.match(await e.run(outside.ask('recover', {})), { status: 'RECOVERING', stranger: true })

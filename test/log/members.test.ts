@@ -62,7 +62,7 @@ t.test('decides what members there are after a change', async t => {
   t.same(nextMembers([a, b], a, { add: c }), { members: [a, b, c] })
   t.same(nextMembers([a, b, c], a, { remove: b }), { members: [a, c] })
   t.match(nextMembers([a, b], a, { add: b }), { why: /b:1 is a member already/ })
-  t.match(nextMembers([a, b], a, { remove: c }), { why: /no member; members are a:1, b:1/ })
+  t.match(nextMembers([a, b], a, { remove: c }), { why: /not a member; the members are a:1, b:1/ })
   t.match(nextMembers([a, b], a, { remove: a }), { why: /leads/ })
   t.match(nextMembers([], a, { add: b }), { why: /--masters/ })
 })
@@ -215,7 +215,7 @@ t.test('a change that cannot be made is refused, with a reason', async t => {
     why: /does not answer.*--masters/,
   })
   t.match(await e.change(one, { add: address(2) }), { type: 'refused', why: /member already/ })
-  t.match(await e.change(one, { remove: address(1) }), { type: 'refused', why: /Stop it first/ })
+  t.match(await e.change(one, { remove: address(1) }), { type: 'refused', why: /Stop it, so that/ })
   const ofAnotherLog = e.add([address(7)], address(7))
   await e.start(ofAnotherLog)
   await e.elect(ofAnotherLog)
@@ -265,7 +265,7 @@ t.test('a change is not made from an outdated list of members', async t => {
   t.match(await e.change(two, { remove: address(4) }), { type: 'changed' })
   await e.elect(one)
   lost.stop()
-  t.match(await e.run(asked), { type: 'refused', why: /have changed meanwhile/ })
+  t.match(await e.run(asked), { type: 'refused', why: /changed concurrently/ })
   t.same(one.known!.addresses, [1, 2, 3].map(address))
 })
 
@@ -369,7 +369,7 @@ t.test('of two changes at once one is refused', async t => {
     e.change(one, { remove: address(3) }),
   ])
   t.match(first, { type: 'changed', members: [1, 3].map(address) })
-  t.match(second, { type: 'refused', why: /under way/ })
+  t.match(second, { type: 'refused', why: /in progress/ })
   t.equal(one.known!.addresses.length, 2)
   await e.world.advance(3_000)
   for (const process of [one, three]) t.same(process.known!.version, 1)

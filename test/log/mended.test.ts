@@ -45,7 +45,7 @@ t.test('the leader writes on after each follower was mended', async t => {
     t.strictSame(await e.run(writer.truncate(first)), first + 3)
   }
   t.strictSame(await e.texts(0), ['b2', 'c2', 'd2'])
-  const again = e.logger.messages('info').filter(each => /taken its place again/.test(each))
+  const again = e.logger.messages('info').filter(each => /reclaimed leadership/.test(each))
   t.equal(again.length, 3, 'once after each')
 })
 

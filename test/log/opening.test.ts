@@ -29,7 +29,7 @@ t.test(
       t.equal(storage.isClosed, outcome !== 'open')
       return outcome
     }
-    t.equal(await opened(['b:1']), `Name it there as it names itself: ${SELF}.`)
+    t.equal(await opened(['b:1']), `Add it under its own address: ${SELF}.`)
     t.equal(await opened(['b:1'], CHANGED), 'open')
     t.equal(await opened(Members.live(2)), 'open')
     t.match(await opened(Members.live(2), CHANGED), /--masters=b:1,c:1, not with ZooKeeper/)
@@ -46,7 +46,7 @@ t.test('a damaged log starts over only if other replicas may have what it had', 
   }
   const damage = new DamagedLogError('f', 1, 'a bit flipped')
   for (const replicas of [[SELF, 'b:1'], Members.live(1)]) {
-    t.match((await opened(replicas, damage)).warnings, [/a bit flipped\. It has been put aside/])
+    t.match((await opened(replicas, damage)).warnings, [/a bit flipped\. The log was moved/])
   }
   await t.rejects(opened([SELF], damage), damage)
   await t.rejects(opened(THREE, new DamagedLogError('f', 1, 'new', { isForeign: true })), /new/)

@@ -563,7 +563,7 @@ t.test(
       'each above the one before',
     )
     t.equal(proposalAbove(3, 9, 4), 10)
-    t.throws(() => proposalAbove(MAX_PROPOSAL), /none may be above/)
+    t.throws(() => proposalAbove(MAX_PROPOSAL), /the maximum is/)
   },
 )
 

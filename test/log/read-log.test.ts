@@ -128,7 +128,7 @@ t.test(
     t.match(await damagesWith(sizeBytes + 1, HEADER_BYTES), [/it says that its segment has/])
     rmSync(join(directory, indexName(1)))
     rmSync(join(directory, segmentName(2)))
-    t.match((await surveyLog(directory)).damages, [{ message: /but not the segment before it/ }])
+    t.match((await surveyLog(directory)).damages, [{ message: /but the previous segment/ }])
   },
 )
 
@@ -204,13 +204,16 @@ t.test('a torn tail is left out with a warning, and damage ends the reading', as
   })
   t.equal(before.length, 1)
   const { segments, damages } = await surveyLog(directory)
-  t.match(damages, [{ file: first, offset: validBytes, message: /though later segments exist/ }])
+  t.match(damages, [{ file: first, offset: validBytes, message: /although later segments exist/ }])
   t.strictSame(
     [damages.length, segments.length, segments[0]?.validBytes, 'replicaId' in segments[0]!],
     [1, 2, validBytes, false],
   )
   writeFileSync(join(directory, 'starting-over'), '')
-  t.match((await surveyLog(directory)).damages, [{ message: /being put aside/ }, { file: first }])
+  t.match((await surveyLog(directory)).damages, [
+    { message: /moved a damaged log aside/ },
+    { file: first },
+  ])
 })
 
 t.test(
@@ -221,7 +224,7 @@ t.test(
     const [first, second] = [1, 2].map(at => join(directory, segmentName(at))) as [string, string]
     const bytes = readFileSync(second)
     rmSync(second)
-    await t.rejects(all(view.entries()), { file: second, message: /whole a moment ago/ })
+    await t.rejects(all(view.entries()), { file: second, message: /just read is now unreadable/ })
     t.match((await viewLog(directory)).damage, { message: /is missing/ })
     writeFileSync(second, bytes.subarray(0, -1))
     await t.rejects(all(view.entries()), {

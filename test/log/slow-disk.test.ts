@@ -112,8 +112,7 @@ class Slow extends Ensemble<HeldDisk> {
   }
 
   get complaints(): number {
-    return this.logger.messages('warn').filter(text => text.includes('disk of the log is slow'))
-      .length
+    return this.logger.messages('warn').filter(text => text.includes('disk is slow')).length
   }
 }
 

@@ -7,8 +7,8 @@ t.test('several masters are named once each, with or without their port', async 
   for (const wrong of ['', 'a,', ',a', 'a,a:5050', 'a,b:0', 'a,b,a']) {
     t.equal(masterAddresses(wrong), undefined, wrong)
   }
-  t.match(masterProblem('a,a'), /^'a,a' are not addresses of masters, host:port, each once$/)
-  t.match(masterProblem('a:0'), /^'a:0' is not the address of a master, host:port$/)
+  t.match(masterProblem('a,a'), /^'a,a' is not a list of distinct master addresses \(host:port\)$/)
+  t.match(masterProblem('a:0'), /^'a:0' is not a master address \(host:port\)$/)
 })
 
 t.test('a master is named by its host, and by its port if that is another one', t => {

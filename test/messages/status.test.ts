@@ -81,16 +81,16 @@ t.test('a status that is too large loses what the cluster does not need', t => {
   t.strictSame(withinSize({ ...fits, data: tooMuch }), {
     ...essential,
     labels: fits.labels,
-    message: 'm (its data left out: more than 1MB)',
+    message: 'm (its data omitted: larger than 1MB)',
   })
   t.strictSame(withinSize({ ...essential, ...others, data: 'eA==' }), {
     ...essential,
     data: 'eA==',
-    message: 'm (what else it says left out: more than 64KB)',
+    message: 'm (other fields omitted: larger than 64KB)',
   })
   t.strictSame(withinSize({ ...essential, ...others, data: tooMuch }), {
     ...essential,
-    message: 'm (its data and what else it says left out: more than 1MB)',
+    message: 'm (data and other fields omitted: larger than 1MB)',
   })
   t.end()
 })
@@ -103,7 +103,7 @@ t.test('a long message of such a status is cut', t => {
         ...(message !== undefined && { message }),
       }),
     ).message
-  const note = '(what else it says left out: more than 64KB)'
+  const note = '(other fields omitted: larger than 64KB)'
   const whole = 'm'.repeat(4_096)
   t.equal(cut(whole), `${whole} ${note}`)
   t.equal(cut(`${whole}m`), `${whole}… ${note}`)
@@ -115,6 +115,6 @@ t.test('a description may have exactly its largest size', t => {
   // Three bytes are the header of a text of this length.
   const text = 'x'.repeat(MAX_BYTES.status - 3)
   t.equal(whyTooLarge('status', text), undefined)
-  t.equal(whyTooLarge('status', `${text}x`), 'is described in 65537 bytes, and 64KB are the most')
+  t.equal(whyTooLarge('status', `${text}x`), 'is 65537 bytes when encoded, and the limit is 64KB')
   t.end()
 })

@@ -139,7 +139,7 @@ for (const aware of [false, true]) {
       t.ok(taskProcesses(cluster) >= 2)
       await cluster.startAgent()
       agent.kill('SIGKILL')
-      await until(() => scheduler.count(expected) === 2, 'they are given up')
+      await until(() => scheduler.count(expected) === 2, 'they are truncated')
       await until(() => scheduler.count('TASK_FINISHED') === 2, 'they are launched again and end')
       await until(() => taskProcesses(cluster) === 0, 'of the dead agent nothing runs on')
     },

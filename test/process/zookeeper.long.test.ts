@@ -67,7 +67,7 @@ class Ensemble {
   async firstLeader(): Promise<string> {
     const supervisor = setInterval(() => {
       for (const [address, { exit, output }] of this.masters)
-        if (exit && output.includes('ZooKeeper has not answered')) this.startMaster(address)
+        if (exit && output.includes('ZooKeeper has not responded')) this.startMaster(address)
     }, 200)
     return this.leader().finally(() => clearInterval(supervisor))
   }
@@ -232,7 +232,7 @@ t.test('a leader stands still; ZooKeeper stands still, and is restarted', async 
     // A paused ZooKeeper takes connections and answers nothing.
     e.server.pause()
     await e.masters.get(second)!.exited
-    t.match(e.masters.get(second)!.output, /ZooKeeper has not answered/)
+    t.match(e.masters.get(second)!.output, /ZooKeeper has not responded/)
     e.server.resume()
     const third = await e.leader(second)
     await e.allAreBackWith(third)

@@ -51,7 +51,7 @@ function ledgerOf(words: readonly Word[], how: Partial<LedgerTask> = {}, agentId
 }
 
 t.test('an end that differs from the truth needs an excuse', async t => {
-  const UNTRUE = 'it ended as TASK_FINISHED in truth'
+  const UNTRUE = 'it really ended as TASK_FINISHED'
   const back = { state: 'TASK_KILLED', reason: 'REASON_CONTAINER_PREEMPTED' } as const
   const killed = (more: Partial<TaskStatus>): Word => ({ state: 'TASK_KILLED', ...more })
   const cases: readonly (readonly [string | undefined, Word[], Partial<LedgerTask>?, string?])[] = [

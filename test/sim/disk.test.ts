@@ -115,7 +115,7 @@ t.test('a full disk takes part of a write and then none, and the storage nothing
   await first
   disk.full = true
   const second = storage.persist([write(1)])
-  const refused = t.rejects(second, { code: 'store_failed', message: /ENOSPC/, hint: /Make room/ })
+  const refused = t.rejects(second, { code: 'store_failed', message: /ENOSPC/, hint: /Free space/ })
   await clock.advance(10)
   await refused
   disk.full = false

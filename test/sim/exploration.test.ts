@@ -174,7 +174,7 @@ t.test('tasks that are not launched and loans that stay out are problems', async
   }
   const habits = ['greedy', 'sleeper', 'borrower'] as const
   const loans = await explore({ ...QUIET, minutes: 0, habits })
-  t.strictSame([loans.problems, loans.virtualMs], [['a loan did not come back'], 900_000])
+  t.strictSame([loans.problems, loans.virtualMs], [['lent resources were not reclaimed'], 900_000])
   t.strictSame(told.splice(0), [
     'finish greedy0',
     'insist sleeper1',
@@ -240,7 +240,7 @@ t.test('all that is wrong at rest, and after the end, is reported', async t => {
     /^moody0 is not subscribed$/,
     /^task ghost of .*: it never ended/,
     /^framework old is still there$/,
-    /^agent S: a newcomer is offered/,
+    /^agent S: a new framework is offered/,
     /^1 processes live on 10\.0\.1\.1:5051$/,
     /^left over: a timer$/,
   ]

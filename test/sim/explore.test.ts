@@ -149,10 +149,10 @@ t.test('the last word on a task is held against what happened', t => {
   t.strictSame(verdict(['TASK_FINISHED', 'TASK_FAILED'], 0), ['it ended in several ways'])
   t.strictSame(verdict(['TASK_LOST', 'TASK_FAILED'], 1, { partitionAware: false }), [])
   t.strictSame(verdict(['TASK_FINISHED', 'TASK_RUNNING'], 0), ['it went on after its end'])
-  t.strictSame(verdict(['TASK_FAILED'], 0), ['it ended as TASK_FINISHED in truth'])
+  t.strictSame(verdict(['TASK_FAILED'], 0), ['it really ended as TASK_FINISHED'])
   t.strictSame(verdict(['TASK_FAILED'], 0, { wasRemoved: true }), [])
   t.strictSame(verdict(['TASK_KILLED'], 0, { killed: true }), [])
-  t.strictSame(verdict(['TASK_KILLED'], 0), ['it ended as TASK_FINISHED in truth'])
+  t.strictSame(verdict(['TASK_KILLED'], 0), ['it really ended as TASK_FINISHED'])
   t.end()
 })
 
@@ -196,7 +196,7 @@ t.test('an exploration says what does not hold, and what it cannot go on with', 
   const { problems, transcript } = await explore({ seed: 2, minutes: 0.2, kinds: [] })
   t.match(problems, [
     /^\d agents of \d are there$/,
-    /^agent .*: a newcomer is offered 0 of \d cpus$/,
+    /^agent .*: a new framework is offered 0 of \d cpus$/,
   ])
   t.match(transcript.join('\n'), /PROBLEM \d agents of \d are there/)
   Cluster.prototype.state = () => Promise.reject(new Error('no state'))

@@ -82,7 +82,7 @@ t.test('books that say something else than the agent are noticed', t => {
   const operations = new Map([['1', { operation, ended: false }]]) as never
   t.match(check.unlike([{ ...agent, operations }]), [
     /^CREATE on agent a never ended$/,
-    /^agent a has .*, and on the books .*disk/,
+    /^agent a has .*, and the master has .*disk/,
   ])
   t.end()
 })

@@ -91,7 +91,7 @@ t.test('a leader that is cut off stops before another one leads', async t => {
     if (seen.at(-1) !== s.leading.join()) seen.push(s.leading.join())
   }
   t.strictSame(seen, ['0', '', '1'], 'one, nobody, the other')
-  t.match(s.lost, [/m0: ZooKeeper has not answered/])
+  t.match(s.lost, [/m0: ZooKeeper has not responded/])
 })
 
 t.test('a leader whose ZooKeeper server is cut off from the others stops in time', async t => {
@@ -110,7 +110,7 @@ t.test('a leader whose ZooKeeper server is cut off from the others stops in time
       if (ms > 2 * SESSION_MS) throw new Error('the session does not expire')
       await s.world.advance(20)
     }
-    t.match(s.lost, [/m0: ZooKeeper has not answered/], `cut off at moment ${moment}`)
+    t.match(s.lost, [/m0: ZooKeeper has not responded/], `cut off at moment ${moment}`)
   }
 })
 
@@ -124,7 +124,7 @@ t.test('a silence as long as a session ends it, although ZooKeeper would go on',
   t.equal(s.zk.sessions.size, 1)
   await s.world.advance(0.7 * SESSION_MS)
   t.ok(s.zk.sessions.size > 1, 'another one is opened')
-  t.match(s.log.messages('warn').join('\n'), /the session with ZooKeeper is lost/)
+  t.match(s.log.messages('warn').join('\n'), /lost the ZooKeeper session/)
 })
 
 t.test('an answer that comes late does not make a session look younger than it is', async t => {
@@ -172,7 +172,7 @@ t.test(
     await s.world.advance(2 * SESSION_MS)
     t.strictSame(s.leading, [])
     t.equal(s.lost.length, 1, 'who did not lead has lost nothing')
-    t.ok(s.log.messages('warn').some(text => text.includes('no answer from ZooKeeper')))
+    t.ok(s.log.messages('warn').some(text => text.includes('no response from ZooKeeper')))
     s.zk.isUp = true
     await s.world.advance(SESSION_MS)
     t.equal(s.leading.length, 1)
@@ -215,7 +215,7 @@ t.test('somebody removes the node of the leader: it stops, and enters itself aga
   await s.world.advance(500)
   s.zk.remove('/mesos/json.info_0000000000')
   await s.world.advance(500)
-  t.match(s.lost, [/m0: somebody has removed its node/])
+  t.match(s.lost, [/m0: its node was removed/])
   t.strictSame(s.zk.childrenOf('/mesos'), ['json.info_0000000001'])
 })
 
@@ -257,6 +257,6 @@ t.test('who may not enter itself ends, and says what to do', async t => {
   s.start()
   await s.world.advance(500)
   t.match(s.world.fatalities, [
-    { error: { message: /z:2181 refuses these credentials for \/mesos/ } },
+    { error: { message: /z:2181 rejects these credentials for \/mesos/ } },
   ])
 })

@@ -116,7 +116,7 @@ t.test('a path that is there need not be made, and one that is missing is waited
   const warnings = () => log.records.filter(({ level }) => level === 'warn')
   t.match(warnings(), [
     {
-      message: 'there is no /a/b in ZooKeeper: nobody has joined yet',
+      message: '/a/b does not exist in ZooKeeper: no process has joined yet',
       fields: { servers: ['z:2181'], path: '/a/b' },
     },
   ])
@@ -151,7 +151,7 @@ t.test('what ZooKeeper refuses is told, and tried again', async t => {
     [['x']],
   )
   const said = log.records.filter(({ level }) => level === 'warn')
-  t.match(said, [{ message: 'ZooKeeper refuses what it is asked', fields: { error: 'odd' } }])
+  t.match(said, [{ message: 'ZooKeeper rejected a request', fields: { error: 'odd' } }])
   t.equal(answers.length, 0)
 })
 
@@ -236,7 +236,7 @@ t.test('any question may be refused, and the round is then made again', async t 
       await world.advance(2_000)
       if (error instanceof ZooKeeperError) {
         const said = [heard.map(members => members.map(textOf)), lost, log.messages('warn')]
-        t.strictSame(said, [[['other', 'own']], [], ['ZooKeeper refuses what it is asked']])
+        t.strictSame(said, [[['other', 'own']], [], ['ZooKeeper rejected a request']])
       } else t.strictSame(runtime.actors, [], 'an error of another kind ends the actor')
     }
   }
@@ -249,7 +249,7 @@ t.test('a follower that may not read goes on, and a member that may not write en
     const open = meddling(zk, () => Promise.reject(new ZooKeeperError(code, 'no')))
     follow({ open })
     await world.advance(40_000)
-    const complaint = 'ZooKeeper does not let this process read there'
+    const complaint = 'ZooKeeper denies this process read access'
     t.strictSame(log.messages('warn'), [complaint, complaint])
     attend('1', { open })
     await world.advance(100)
@@ -269,7 +269,7 @@ t.test('a node that one server lists is lost if most servers do not know it', as
     await world.advance(100)
     isGone = true
     await world.advance(2_000)
-    t.strictSame([lost, log.messages('warn')], [['somebody has removed its node'], []], question)
+    t.strictSame([lost, log.messages('warn')], [['its node was removed'], []], question)
   }
 })
 

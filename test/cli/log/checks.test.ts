@@ -25,7 +25,7 @@ const foreign = (position: number): LogEntry => ({
 })
 const accepted = { learned: false }
 const HOLE =
-  ' (a replica that was away has such a hole until it has caught up; the only replica of a log never has)'
+  ' (a replica that was down has such a hole until it has caught up; the only replica of a log never has)'
 
 t.test('positions without a value are a problem below one that is chosen', async t => {
   const problems = async (begin: number, ...entries: readonly LogEntry[]) => {
@@ -96,7 +96,7 @@ t.test('a registry is replayed as far as its entries fit', async t => {
     ...one,
     entries: 3,
     foreign: true,
-    ...stopped(1, 'it is no entry of a registry'),
+    ...stopped(1, 'it is not a registry entry'),
   })
   t.strictSame(await check(add(0, 0), nop(1), add(2, 0)), {
     ...one,
@@ -200,15 +200,15 @@ t.test('the registry at a position, or why it is not known', async t => {
   })
   const unknown = (what: string, position: number) => ({
     none: false,
-    why: `nothing is known of the registry before position ${position}, where ${what} stands.`,
+    why: `the registry is unknown before position ${position}, which holds ${what}.`,
   })
   t.strictSame(await at(0), unknown('its first entry', 1))
   const later = [nop(7), appended(8, { snapshot, sequence: 9 })]
-  t.strictSame(await at(7, later), unknown('the oldest snapshot that is still there', 8))
+  t.strictSame(await at(7, later), unknown('the oldest remaining snapshot', 8))
   t.strictSame(await at(0, []), { none: true, why: 'the log is empty.' })
   t.strictSame(await at(undefined, [nop(0), foreign(1)]), {
     none: true,
-    why: 'no operation of a registry is in it.',
+    why: 'the log contains no registry operations.',
   })
 })
 
@@ -232,7 +232,7 @@ t.test('the files of a log', async t => {
     [
       'segment-1.log  10 bytes  positions 0 to 2  1 batch  whole',
       'segment-2.log  10 bytes  positions 0 to 2  2 batches  DAMAGED at byte 7',
-      'segment-2.log  10 bytes  positions 0 to 2  2 batches  whole up to byte 10',
+      'segment-2.log  10 bytes  positions 0 to 2  2 batches  intact up to byte 10',
     ],
   )
   t.equal(segmentLine(empty, []), 'segment-1.log  10 bytes  no positions  1 batch  whole')

@@ -99,7 +99,7 @@ t.test('replay picks by position and by text, for people and for programs', asyn
   t.match(pattern, { status: 1, err: /'--grep'.*Unterminated group/ })
   t.match(both, {
     status: 1,
-    err: /'--from': 9 is behind '--to'[^]*'--json' is for printing/,
+    err: /'--from': 9 is greater than '--to'[^]*'--json' cannot be used/,
   })
 })
 
@@ -148,7 +148,7 @@ t.test('stat, export, dump-state and diff', async t => {
     registry: { agents: [{ id: { value: 'S1' } }], unreachable: [{ id: { value: 'S0' } }] },
   })
   t.match(JSON.parse(at2.out), { position: 2, registry: { agents: [{ id: { value: 'S0' } }] } })
-  t.match(early, { status: 1, err: /nothing is known of the registry before position 1/ })
+  t.match(early, { status: 1, err: /the registry is unknown before position 1/ })
 
   const [changed, same, beyond, nowhere, bad] = await Promise.all([
     mesosLog('diff', where, '2', '5'),
@@ -160,7 +160,7 @@ t.test('stat, export, dump-state and diff', async t => {
   t.match(changed, { status: 1, out: /- agent S0[^]*\+ agent S1 .*cpus:8[^]*\+ unreachable S0/ })
   t.match(same, { status: 0, out: /The registry is the same/ })
   t.match(beyond, { status: 2, err: /position 9 is not written yet/ })
-  t.match(nowhere, { status: 2, err: /give '--work_dir' or '--path'/ })
+  t.match(nowhere, { status: 2, err: /requires '--work_dir' or '--path'/ })
   t.match(bad, { status: 2, err: /Argument <B> is missing/ })
 })
 
@@ -286,7 +286,7 @@ t.test('verify names every damage by file and byte, and goes on behind it', asyn
   rmSync(segmentsIn(copy)[1]!)
   t.match(await mesosLog('verify', `--path=${copy}`), {
     status: 1,
-    out: /PROBLEM: .*0003\.log is there, but not the segment before it, .*0002\.log/,
+    out: /PROBLEM: .*0003\.log exists, but the previous segment, .*0002\.log/,
   })
 })
 
@@ -297,7 +297,7 @@ t.test('a torn tail is told, and is no problem', async t => {
   truncateSync(file!, (JSON.parse(stat.out) as { bytes: number }).bytes - 3)
   const { status, out, err } = await mesosLog('verify', `--work_dir=${dir}`)
   t.equal(status, 0)
-  t.match(out, /whole up to byte \d+\n[^]*All is well/)
+  t.match(out, /intact up to byte \d+\n[^]*All is well/)
   t.match(err, /of a write that was not completed/)
 })
 
@@ -326,7 +326,7 @@ t.test('verify finds what has right checksums and should not be there', async t 
     [
       'a promise that sinks',
       [{ type: 'metadata', status: 'VOTING', promised: 3 }, VOTING, written(1, first!)],
-      /byte \d+: its promise sinks from 3 to 1/,
+      /byte \d+: its promise decreases from 3 to 1/,
     ],
     [
       'a vote of one that may not',
@@ -354,7 +354,7 @@ t.test('verify finds what has right checksums and should not be there', async t 
     [
       'bytes that are no entry',
       [VOTING, written(1, first!), written(2, new Uint8Array([1, 2]))],
-      /cannot be replayed beyond position 2: it is no entry of a registry/,
+      /cannot be replayed beyond position 2: it is not a registry entry/,
     ],
   ]
   const check = async ([name, records, words]: (typeof cases)[number]): Promise<void> => {
@@ -392,7 +392,7 @@ t.test('initialize, and benchmark what was initialized', async t => {
 
   const moved = (masters: string, self: string) =>
     mesosLog('relocate', `--path=${log}`, `--masters=${masters}`, `--self=${self}`)
-  t.match(await moved('a:1', 'b:1'), { status: 1, err: /b:1 is none of --masters/ })
+  t.match(await moved('a:1', 'b:1'), { status: 1, err: /b:1 is not in --masters/ })
   t.match(await moved('a:1,b:1,c:1', 'a:1'), {
     status: 1,
     err: /The log has a quorum of 1, and these are 3/,

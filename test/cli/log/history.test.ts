@@ -125,5 +125,5 @@ t.test('agents that are gone count for the limit, too', async t => {
 })
 
 t.test('a log without a registry is refused', async t => {
-  await t.rejects(History.read(logOf([], [])), { message: /No operation of a registry/ })
+  await t.rejects(History.read(logOf([], [])), { message: /no registry operations/ })
 })

@@ -163,7 +163,7 @@ t.test('a log without values is no backup, and nothing is left of the attempt', 
   await writeRecords(at('empty'), [[VOTING]])
   t.equal(
     await told(backupCommand, `--path=${at('empty')}`, `--to=${at('copy')}`),
-    'not_found: There is nothing in this log: no master has written to it.',
+    'not_found: The log is empty: no master has written to it.',
   )
   await writeRecords(at('odd'), [[VOTING, written(0, entries[0]!), written(1, entries[2]!)]])
   t.match(
@@ -191,10 +191,7 @@ t.test(
         }
       ).out.split('\n')[1]
     t.equal(await restore(), '')
-    t.equal(
-      await restore(),
-      `The log that was there is kept as ${path}.before-2026-01-31T13-45-00-000Z.`,
-    )
+    t.equal(await restore(), `The previous log is kept as ${path}.before-2026-01-31T13-45-00-000Z.`)
     t.strictSame(
       await told(relocateCommand, `--path=${path}`, '--masters=b:1', '--self=b:1'),
       printed(`${path} belongs to b:1 now, not to a:1.\n`),
@@ -245,11 +242,11 @@ t.test('a benchmark takes sizes from 1B to 8MB, and stops if another process wri
   const run = (sizes: string) => (
     writeFileSync(input, sizes), told(benchmarkCommand, path, `--input=${input}`, ...quiet)
   )
-  t.equal(await run('\n \n'), `invalid_value: ${input} has no size in it.`)
+  t.equal(await run('\n \n'), `invalid_value: ${input} contains no sizes.`)
   for (const wrong of ['0B', '8193KB'])
     t.equal(
       await run(` 1B\n\n8MB\n${wrong}`),
-      `invalid_value: ${input}, line 4: an append has from 1B to 8MB.`,
+      `invalid_value: ${input}, line 4: the size of an append must be between 1B and 8MB.`,
     )
   t.match(await told(benchmarkCommand, path, '--count=2', '--size=3B', ...quiet), {
     status: 0,

@@ -123,8 +123,8 @@ t.test('each kind of entry has its line and its object', async t => {
   )
   t.same(columns[0], ['0', 'NOP', '2', '1', 'yes, truncated', '-', 'was truncated'])
   t.match(columns[1], ['1', 'APPEND', '1', '1', 'yes', /^\d+B$/, /^recover: .*; admit_agent S0/])
-  t.same(columns[2]?.slice(5), ['-', 'positions below 1 are given up'])
-  t.same(columns[3]?.slice(5), ['3B', 'no entry of a registry'])
+  t.same(columns[2]?.slice(5), ['-', 'positions below 1 are truncated'])
+  t.same(columns[3]?.slice(5), ['3B', 'not a registry entry'])
   t.same(columns[4], ['4', '-', '7', '-', 'no', '-', 'a promise only'])
   t.equal(columns[5]?.at(-1), 'members 3: 10.0.0.1:5050, 10.0.0.2:5050')
   t.match(entries.map(readJson), [

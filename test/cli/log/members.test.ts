@@ -26,7 +26,7 @@ t.test('which flags of a replica go together', async t => {
   const three = '--replicas=a:1,b:1,c:1'
   const [servers, znode] = ['--servers=z:1', '--znode=/log']
   const quorum = (said: number, size: number, majority: number) =>
-    `Flag '--quorum': ${said} of ${size} replicas cannot be; it must be from ${majority} to ${size}, and ${majority} is what is used without it.`
+    `Flag '--quorum': ${said} is invalid for ${size} replicas; it must be from ${majority} to ${size} (default ${majority}).`
   for (const [argv, ...errors] of [
     [['--quorum=2'], quorum(2, 1, 1)],
     [[three, '--quorum=1'], quorum(1, 3, 2)],
@@ -36,7 +36,7 @@ t.test('which flags of a replica go together', async t => {
     [[servers, znode], "Flag '--quorum' is required with '--servers'."],
     [
       [servers, znode, '--quorum=2', three],
-      "Flags '--servers' and '--replicas' are two ways to the same: leave out one of them.",
+      "Flags '--servers' and '--replicas' are mutually exclusive.",
     ],
   ] as const) {
     t.strictSame(errorsAt(replicaCommand, ...argv), errors, argv.join(' '))
@@ -44,10 +44,10 @@ t.test('which flags of a replica go together', async t => {
   t.match(errorsAt(replicaCommand, servers, '--znode=/', '--quorum=1'), [
     /^Flags '--servers' and '--znode': .*not supported$/,
   ])
-  t.match(errorsAt(replicaCommand, '--replicas=a:1,a:1'), [/each once, with commas/])
-  t.match(errorsAt(benchmarkCommand, three), [/the port has to be known/])
+  t.match(errorsAt(replicaCommand, '--replicas=a:1,a:1'), [/comma-separated list of distinct/])
+  t.match(errorsAt(benchmarkCommand, three), [/requires '--port'/])
   t.strictSame(errorsAt(relocateCommand, '--masters=a:1,b:1', '--self=c:1'), [
-    "Flag '--self': c:1 is none of --masters.",
+    "Flag '--self': c:1 is not in --masters.",
   ])
 })
 
@@ -103,7 +103,7 @@ t.test('members are listed, added and removed one at a time', async t => {
   const behind = { type: 'catching up', learnedBelow: 3, of: 9 } as const
   answers.push(behind, behind, { ...behind, learnedBelow: 8 }, { type: 'changed', members: [] })
   const advice =
-    'Start all masters with these in --masters from now on: one that has lost its disk knows the others only from there.\n'
+    'From now on, start all masters with this list in --masters: a master that has lost its disk has no other way to find the others.\n'
   t.strictSame(await outcome(membersCommand, '--add=d:1'), {
     ...listed,
     err: `catching up: 3 of 9 positions\ncatching up: 8 of 9 positions\n${advice}${listed.err}`,
@@ -122,7 +122,7 @@ t.test('members are listed, added and removed one at a time', async t => {
   await t.rejects(remove(), { code: 'conflict', message: 'It leads.' })
   await t.rejects(remove(), {
     code: 'conflict',
-    message: /^The leading master lost its leadership/,
+    message: /^The master lost its leadership/,
   })
   t.match(await outcome(membersCommand, '--add=a:1', '--remove=b:1'), [/one change at a time/])
   t.match(await outcome(membersCommand, '--add=a:1,b:1'), [/expected the host:port of one master/])

@@ -107,7 +107,7 @@ t.test('read and export', async t => {
   t.strictSame(await said(exportCommand, where, `--output=${file}`, '--from=3'), printed(''))
   t.equal(readFileSync(file, 'utf8'), json(head, entries[3]).out)
   t.strictSame(await said(readCommand, where, '--from=2', '--to=1'), [
-    "Flag '--from': 2 is behind '--to', which is 1.",
+    "Flag '--from': 2 is greater than '--to' (1).",
   ])
   t.strictSame(await said(readCommand, where, `--path=${dir}`), [
     "Only one of '--work_dir' and '--path' can be given.",
@@ -225,10 +225,9 @@ t.test('replay and dump-state', async t => {
   t.strictSame(await said(replayCommand, where, '--to=0'), {
     status: 0,
     out: '',
-    err: 'mesos-log: no operation of a registry is in this log.\n',
+    err: 'mesos-log: this log contains no registry operations.\n',
   })
-  const flag = (name: string) =>
-    `Flag '--${name}' is for printing, and means nothing with '--serve'.`
+  const flag = (name: string) => `Flag '--${name}' cannot be used with '--serve'.`
   t.strictSame(await said(replayCommand, where, '--serve', '--from=1', '--grep=x', '--json'), [
     ...['from', 'grep', 'json'].map(flag),
   ])
@@ -314,7 +313,5 @@ They first differ at position 1 (A: chosen, B: nothing); that breaks no agreemen
   t.strictSame(await said(diffCommand, where, `--path=${log}`, '1', '2'), [
     "Only one of '--work_dir' and '--path' can be given.",
   ])
-  t.strictSame(await said(diffCommand, '1', dir), [
-    "A position needs the log it is of: give '--work_dir' or '--path'.",
-  ])
+  t.strictSame(await said(diffCommand, '1', dir), ["A position requires '--work_dir' or '--path'."])
 })

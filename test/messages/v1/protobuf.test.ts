@@ -64,9 +64,9 @@ t.test('a description says the numbers, types and defaults of fields', t => {
 })
 
 t.test('a description with a mistake is refused', t => {
-  t.throws(() => parseDescription('Pet name'), /a line that is none: Pet name/)
+  t.throws(() => parseDescription('Pet name'), /an invalid line: Pet name/)
   const fields = (text: string) => (parseDescription(text).get('Pet') as Message).fields
-  t.throws(() => fields('Pet: na-me'), /a field that is none: na-me/)
+  t.throws(() => fields('Pet: na-me'), /an invalid field: na-me/)
   t.throws(() => fields('Pet: home:Castle'), /of Pet names an unknown type: Castle/)
   t.throws(() => fields('Pet: kind:.Kind\nKind = A'), /of Pet names an unknown type: .Kind/)
   t.end()
@@ -170,7 +170,7 @@ t.test('bytes that are no message are refused', t => {
   })
   t.same(decode(PET, encode(PET, deep(56))), deep(56))
   t.throws(() => decode(PET, encode(PET, deep(57))), {
-    message: 'more than 55 messages are inside one another',
+    message: 'messages are nested more than 55 deep',
   })
   t.end()
 })
