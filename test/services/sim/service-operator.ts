@@ -201,7 +201,8 @@ export class ServiceOperator extends Operator<Apps, ServiceOptions> {
       this.#hasUnknownDeployment &&
       isDeepStrictEqual(before, this.belief.possible) &&
       !path.includes('/restart')
-    const back = this.#rollbacks.get(id) ?? (isForced || isRepeat ? earlier : () => before)
+    const previous: Change<Apps> = apps => before.map(old => restored(apps, old, ids))
+    const back = this.#rollbacks.get(id) ?? (isForced || isRepeat ? earlier : previous)
     this.#rollbacks.set(id, back)
     this.#last = { id, back }
     return true
@@ -354,6 +355,13 @@ export class ServiceOperator extends Operator<Apps, ServiceOptions> {
 
 const without = (apps: Apps, gone: string): Apps =>
   Object.fromEntries(Object.entries(apps).filter(([id]) => id !== gone))
+
+/** `apps` with the apps `ids` as they are in `old`. */
+const restored = (apps: Apps, old: Apps, ids: readonly string[]): Apps =>
+  Object.fromEntries([
+    ...Object.entries(apps).filter(([id]) => !ids.includes(id)),
+    ...Object.entries(old).filter(([id]) => ids.includes(id)),
+  ])
 
 /** The states in which each of these apps is absent, or has any definition. */
 const anyEarlier = (apps: Apps, ids: readonly string[]): readonly Apps[] =>
