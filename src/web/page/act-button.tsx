@@ -1,4 +1,5 @@
-// A button that changes something after a confirmation dialog. The dialog says exactly what will happen, and then shows the outcome.
+// A button that opens a confirmation dialog. The dialog describes the action, and then shows its
+// outcome.
 
 import { type ComponentChildren, render } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
@@ -10,15 +11,15 @@ export interface Question {
   readonly title: string
   /** Label of the confirming button: a verb, and how much is affected. */
   readonly verb: string
-  /** Says what will happen. */
+  /** Describes the effect of the action. */
   readonly says: ComponentChildren
-  /** Shown when the change is made, unless the master says something itself. */
+  /** Shown on success, unless the response has a message. */
   readonly done: string
-  /** Builds the request. `typed`: the number in the input field, or empty if there is none. */
+  /** Builds the request. `typed` is the content of the input field, or empty without a field. */
   deed(typed: string): Deed
-  /** Asks how many seconds tasks may take to end. `usual` describes the default, which applies if nothing is typed. */
+  /** Adds a field for the grace period in seconds. Its placeholder describes the default. */
   readonly grace?: Field
-  /** Asks for a whole number. */
+  /** Adds a required integer field. */
   readonly count?: Field
   /** The change cannot be undone. */
   readonly isFinal?: boolean
@@ -32,7 +33,7 @@ interface Field {
 export interface ActButtonProps {
   readonly world: World
   readonly title: string
-  /** Called when the button is pressed, so that the question has the latest numbers. */
+  /** Called on click, so that the dialog shows the latest numbers. */
   readonly ask: () => Question
 }
 
@@ -98,7 +99,7 @@ export function Dialog({ world, question, onDone, onClose }: DialogProps) {
     onDone()
   }
   return (
-    <dialog ref={dialog} class="question" aria-labelledby={id} onClose={onClose}>
+    <dialog ref={dialog} class="confirm" aria-labelledby={id} onClose={onClose}>
       <form onSubmit={event => void submit(event)}>
         <h2 id={id}>{title}</h2>
         {!outcome?.isDone && says}

@@ -1,4 +1,4 @@
-// Requests by which the page changes something, and their outcomes in words.
+// Requests that change the cluster, and the messages for their outcomes.
 
 import { type Method, REDIRECTED, type Reply, type World } from './world.ts'
 
@@ -13,7 +13,7 @@ export interface Deed {
 
 export interface Outcome {
   readonly isDone: boolean
-  /** The master's answer, or why there is none; may be empty if `isDone`. */
+  /** The server's message, or the reason why there is none. May be empty on success. */
   readonly text: string
 }
 
@@ -35,7 +35,7 @@ const onAgent = (type: string, agentId: string, more: object = {}): Deed => ({
 export const killTask = (framework: string, task: string, graceSeconds: string): Deed =>
   form('kill', { framework, task, ...(graceSeconds !== '' && { grace: graceSeconds }) })
 export const tearDown = (frameworkId: string): Deed => form('teardown', { frameworkId })
-/** `keepsData`: the master refuses if a volume has been created meanwhile. */
+/** With `keepsData`, the master rejects the request if a volume has been created meanwhile. */
 export const giveBack = (role: string, agent: string, keepsData: boolean): Deed =>
   form('give-back', { role, agent, ...(keepsData && { keep_data: 'true' }) })
 export const deactivate = (agentId: string): Deed => onAgent('DEACTIVATE_AGENT', agentId)
@@ -48,7 +48,6 @@ export const drain = (agentId: string, graceSeconds: string): Deed =>
     }),
   })
 
-/** Sends the request, and returns its outcome. */
 export async function act(world: World, { path, type, body, method }: Deed): Promise<Outcome> {
   let reply: Reply
   try {
@@ -64,7 +63,9 @@ export async function act(world: World, { path, type, body, method }: Deed): Pro
   return { isDone: false, text: whyNot(reply, said, world.peer) }
 }
 
-/** The human-readable part of an answer. Schedulers answer in JSON, with a `message` if something is wrong. */
+/**
+ * The human-readable part of a response body. Schedulers report errors as JSON with a `message`.
+ */
 export function wordsIn(text: string): string {
   if (!text.startsWith('{')) return text.trim()
   try {
@@ -75,7 +76,7 @@ export function wordsIn(text: string): string {
   }
 }
 
-/** The error message for a refused request. `said`: the server's own message, which may be empty. */
+/** The error message for a rejected request. `serverMessage` may be empty. */
 export function whyNot(
   { status, challenge = '' }: Pick<Reply, 'status' | 'challenge'>,
   said: string,

@@ -1,5 +1,5 @@
-// The part of the page's address behind `?`: the search, the order and the page of each table. So a view can be sent to somebody, and the
-// browser's Back button restores the previous view.
+// The query in the URL hash: the search, sort order and page of each table. It makes views
+// shareable, and lets the Back button restore them.
 
 import { createContext } from 'preact'
 import { useCallback, useContext, useEffect, useMemo, useState } from 'preact/hooks'
@@ -16,7 +16,6 @@ export interface Address {
 
 export const AddressContext = createContext<Address>({ hash: '', change: () => {} })
 
-/** The part behind `?`. */
 export const queryIn = (hash: string): URLSearchParams =>
   new URLSearchParams(hash.split('?').slice(1).join('?'))
 
@@ -36,7 +35,7 @@ export function changed(
   return query.size > 0 ? `${view}?${query}` : view
 }
 
-/** For the root component: the current address, updated whenever the hash changes. */
+/** The current location, updated whenever the hash changes. For the root component only. */
 export function useLocation(): Address {
   const [hash, setHash] = useState(location.hash)
   useEffect(() => {
@@ -59,7 +58,7 @@ export interface Sort {
   readonly descending: boolean
 }
 
-/** A reader's choices for a table. */
+/** The user's search, sort order and page for one table. */
 export interface Chosen {
   readonly search: string
   readonly sort: Sort
@@ -70,13 +69,13 @@ export interface Chosen {
 export interface TableChoice extends Chosen {
   readonly onSearch: (search: string) => void
   readonly onSort: (sort: Sort) => void
-  /** Use `replace` if the reader did not choose the page: it adds no entry to the browser's history. */
+  /** Use `replace` for automatic page changes: it adds no entry to the browser's history. */
   readonly onPage: (page: number, how?: 'push' | 'replace') => void
 }
 
 /**
- * Reads the choices for the table `name` from an address. `sorts`: the table's valid orders. An address may be mistyped or old, so an invalid
- * order or page falls back to the default.
+ * Parses the settings of the table `name` from a URL hash. `sorts` lists its valid sort keys. URLs
+ * may be mistyped or outdated, so an invalid sort key or page falls back to the default.
  */
 export function chosenIn(
   hash: string,
@@ -95,7 +94,7 @@ export function chosenIn(
   }
 }
 
-/** The reader's choices for a table. The first word of the title is the prefix of the table's query parameters. */
+/** The first word of the title is the prefix of the table's query parameters. */
 export function useTableChoice(title: string, usual: Sort, sorts: readonly string[]): TableChoice {
   const { hash, change } = useContext(AddressContext)
   const name = title.split(' ')[0]!.toLowerCase()

@@ -1,4 +1,4 @@
-// Buttons for what an operator can do to an agent in its state.
+// The action buttons that apply to an agent in its current state.
 
 import { ActButton } from './act-button.tsx'
 import { type AgentMeant, deactivating, draining, markingGone, reactivating } from './questions.tsx'

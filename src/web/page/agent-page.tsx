@@ -1,4 +1,4 @@
-// One agent: what it has, how full it is, what runs on it. Also agents that are unreachable or gone, with what they ran last.
+// The page of one agent: its resources, usage and tasks. Also covers unreachable and gone agents.
 
 import { addressText } from '../../lists/address.ts'
 import type { Drains } from '../../messages/draining.ts'
@@ -109,7 +109,7 @@ function AgentHead({ agent, world }: { readonly agent: ListedAgent; readonly wor
 
 const slowlyMs = 10_000
 
-/** Facts about an agent that lists leave out. */
+/** Agent details that `/list/agents` omits. */
 function More({ id }: { readonly id: string }) {
   const query = new URLSearchParams({ slave_id: id })
   const { value } = useAnswer<{ readonly slaves: readonly Agent[] }>(`slaves?${query}`, slowlyMs)

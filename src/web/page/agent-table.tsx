@@ -1,4 +1,4 @@
-// The tables of agents: what each has, and how much of it is in use; and agents that are away.
+// The tables of registered agents with their resource usage, and of unreachable and gone agents.
 
 import type { ListedAgent, ListedAmounts } from '../../messages/list.ts'
 import { addressText } from '../../lists/address.ts'
@@ -113,7 +113,7 @@ function had(
   return { title, kind: 'number', cell: row => format(row.resources[name]) }
 }
 
-/** `rack:r1, level:10`, as one writes them on the agent's command line. */
+/** `rack:r1, level:10`, as on the agent's command line. */
 export function attributesOf(row: Pick<ListedAgent, 'attributes'>): string {
   return Object.entries(row.attributes ?? {})
     .map(([name, value]) => `${name}:${value}`)
@@ -164,7 +164,7 @@ export function AgentTables({ address, position }: AgentTablesProps) {
   )
 }
 
-/** A newcomer's next step: one command that brings resources. */
+/** Empty state with the command that starts an agent. */
 export function NoAgents({ address }: { readonly address: string }) {
   return (
     <>

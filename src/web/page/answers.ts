@@ -1,19 +1,20 @@
-// Polls the master for the data of the views, path by path. Views that show the same path share its answer.
+// Polls the server and caches the responses by path. Components that show the same path share one
+// request.
 
 import { wordsIn } from './act.ts'
 import { skewOf } from './skew.ts'
-import { backoffMs, type Timer, type World } from './world.ts'
+import { retryDelayMs, type Timer, type World } from './world.ts'
 
-/** The master's last answer to `GET path`. */
+/** The latest result of `GET path`. */
 export interface Answer<T = unknown> {
-  /** The last answer that was good, however old; undefined before the first. */
+  /** The last successful response, however old. Undefined before the first. */
   readonly value: T | undefined
-  /** Why the master has no newer answer, in its own words; undefined while all is well. */
+  /** Set if the latest request failed. */
   readonly problem: Problem | undefined
 }
 
 export interface Problem {
-  /** The HTTP status. 0 if no answer came at all, which the page's banner reports already. */
+  /** The HTTP status, or 0 if there was no response, which the banner already reports. */
   readonly status: number
   readonly text: string
 }
@@ -26,14 +27,19 @@ interface Entry {
   etag: string | undefined
   failures: number
   timer: Timer | undefined
-  /** Number of the newest request. Answers to older requests are ignored. */
+  /** Sequence number of the newest request. Responses to older requests are ignored. */
   ask: number
 }
 
 export const NOTHING: Answer = { value: undefined, problem: undefined }
-/** Cache size. Answers that no view shows any more stay cached, so that the Back button has something to show at once. */
+/**
+ * Results that are no longer displayed stay cached, so that the Back button shows data immediately.
+ */
 const MAX_KEPT = 30
-/** The pause is at least this many times as long as the request. Slow answers cost the master much, so they get at most a fifth of the time. */
+/**
+ * Minimum ratio of idle time to request time: slow requests take at most a fifth of the server's
+ * time.
+ */
 const REST_PER_WORK = 4
 
 export class Answers {
@@ -44,18 +50,20 @@ export class Answers {
   readonly #entries = new Map<string, Entry>()
   #isResting = true
 
-  /** `onSkew` is called with the server's clock minus this machine's, whenever that difference changes. */
+  /**
+   * `onSkew` is called with the server's clock minus the browser's, whenever that difference
+   * changes.
+   */
   constructor(world: World, onSkew: (skewMs: number) => void = () => {}) {
     this.#world = world
     this.#onSkew = onSkew
   }
 
-  /** The last answer to a path, if it is still known. */
   get(path: string): Answer {
     return this.#entries.get(path)?.answer ?? NOTHING
   }
 
-  /** Calls `use` with each new answer, until the returned function is called. */
+  /** Calls `listener` with each new result, until the returned function is called. */
   watch(path: string, everyMs: number, use: Use): () => void {
     const entry = this.#entries.get(path) ?? {
       uses: new Map<Use, number>(),
@@ -76,17 +84,17 @@ export class Answers {
     }
   }
 
-  /** Refetches at once all watched paths that begin with `start`. For use after a change. */
+  /** Immediately refetches all watched paths that begin with `start`. For use after a change. */
   renew(start = ''): void {
     for (const [path, entry] of this.#entries) if (path.startsWith(start)) this.#start(path, entry)
   }
 
-  /** While resting, nothing is requested: the page is hidden or paused, or the master does not answer. */
+  /** Polling is paused while the page is hidden or paused, or the master is not responding. */
   rest(isResting: boolean): void {
     if (this.#isResting === isResting) return
     this.#isResting = isResting
     for (const entry of this.#entries.values()) stop(entry)
-    // After a gap another master may answer, and use the same ETag for different content.
+    // After a pause another master may respond, and use the same ETag for different content.
     for (const entry of this.#entries.values()) entry.etag = undefined
     this.renew()
   }
@@ -107,7 +115,7 @@ export class Answers {
     }
     const tookMs = this.#world.now() - startMs
     const waitMs = answer.problem
-      ? backoffMs(entry.failures)
+      ? retryDelayMs(entry.failures)
       : Math.max(Math.min(...entry.uses.values()), REST_PER_WORK * tookMs)
     entry.timer = this.#world.delay(waitMs, () => this.#start(path, entry))
   }
@@ -155,7 +163,7 @@ export class Answers {
   }
 }
 
-/** Stops polling a path. The answer to a request in flight is ignored. */
+/** Stops polling a path. The response to a request in flight is ignored. */
 function stop(entry: Entry): void {
   entry.timer?.cancel()
   entry.ask++

@@ -1,4 +1,4 @@
-// The whole page: the header and banner with the master's latest overview, around the view that the address selects.
+// The dashboard's root component: header, connection banner, and the view that the URL selects.
 
 import { useCallback, useEffect, useState } from 'preact/hooks'
 import { AddressContext, useLocation } from './address.ts'
@@ -19,7 +19,7 @@ import type { World } from './world.ts'
 
 export interface AppProps {
   readonly world: World
-  /** `host:port` that the page came from. */
+  /** `host:port` that served the page. */
   readonly host: string
 }
 
@@ -69,7 +69,7 @@ function stale({ connection }: Feed): boolean {
   return 'retryAtMs' in connection
 }
 
-/** The log position in the address, and a function that goes to another position. */
+/** The log position in the URL, and a function that changes it. */
 function usePosition(): readonly [number | undefined, (position: number) => void] {
   const [position, setPosition] = useState(() => positionIn(location.search))
   const goTo = useCallback((to: number) => {

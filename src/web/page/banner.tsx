@@ -1,4 +1,5 @@
-// Tells when the state on the page is old or missing: the reason, the master to ask instead, and the time of the next try.
+// Warns that the displayed data is stale or missing, with the cause, the current leader and the
+// time of the next retry.
 
 import { formatAgo } from './format.ts'
 import { useNow } from './now.tsx'
@@ -11,7 +12,7 @@ export interface BannerProps {
 }
 
 export function Banner({ feed, host, onRetry }: BannerProps) {
-  // Retry times and confirmations are by this machine's clock, but `useNow` is by the master's.
+  // Retry and confirmation times use the browser's clock, but `useNow` uses the master's.
   const nowMs = useNow() - feed.skewMs
   const { connection } = feed
   if (!('retryAtMs' in connection)) return null

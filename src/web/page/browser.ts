@@ -1,4 +1,4 @@
-// The page's `World` in a real browser: clock, timers and requests. Also the clipboard.
+// The real `BrowserEnv` (clock, timers and requests), and clipboard access.
 
 import type { Reply, World } from './world.ts'
 
@@ -38,7 +38,8 @@ export const browserWorld: World = {
   async post(path, type, body, method) {
     const response = await fetch(path, {
       method: method ?? 'POST',
-      // Says to masters behind a proxy that the request comes from their own page: no other page can send this header.
+      // Proves to a master behind a proxy that the request comes from its own page: other origins
+      // cannot send this header.
       headers: { 'Content-Type': type, 'X-Requested-With': 'mesos' },
       body,
       redirect: 'manual',

@@ -1,4 +1,4 @@
-// Troubles that an operator should look at first, in words, each with the place to look.
+// The alerts at the top of the overview, each with a link to the details.
 
 import type { Overview } from '../../messages/list.ts'
 import { addressText } from '../../lists/address.ts'
@@ -15,7 +15,7 @@ export interface Concern {
 /** The master counts a task's failure as recent for this long. */
 export const recentMs = 15 * 60_000
 
-/** The worst concern comes first; empty when all is well. */
+/** Sorted by severity. Empty for a healthy cluster. */
 export function concernsOf(overview: Overview): Concern[] {
   return [
     ...failedTasks(overview),
@@ -57,7 +57,7 @@ function unreachable({ agents, tasks }: Overview): Concern[] {
   const away = agents['unreachable'] ?? 0
   const lost = tasks['TASK_UNREACHABLE'] ?? 0
   const are = away === 1 ? 'is' : 'are'
-  // After all agents are back, or have been forgotten, their tasks may stay on the list of unreachable ones: that is history.
+  // Tasks may stay listed as unreachable after their agents have reconnected or been removed.
   if (away === 0) return []
   const text =
     lost === 0

@@ -1,5 +1,5 @@
-// A table whose rows are all in the browser, which searches, sorts and pages them. `ListTable` is for lists of the master, which may be
-// long.
+// A table that is searched, sorted and paged in the browser. For the master's long lists, use
+// `ListTable`.
 
 import type { ComponentChildren } from 'preact'
 import { useMemo } from 'preact/hooks'
@@ -14,10 +14,10 @@ export interface DataTableProps<Row> {
   readonly rows: readonly Row[]
   readonly columns: readonly Column<Row>[]
   readonly keyOf: (row: Row) => string
-  /** Text of a row that the search looks in. */
+  /** The searchable text of a row. */
   readonly textOf: (row: Row) => string
   readonly initialSort: Sort
-  /** Shown instead of rows when there are none: says what to do. */
+  /** Shown if there are no rows. */
   readonly empty: ComponentChildren
 }
 

@@ -9,7 +9,7 @@ export interface Said {
   readonly details: string
 }
 
-/** `Memory limit exceeded: Requested: 64MB Maximum Used: 63MB`, as Mesos writes it. */
+/** Mesos' format: `Memory limit exceeded: Requested: 64MB Maximum Used: 63MB`. */
 const OUT_OF_MEMORY = /^Memory limit exceeded: Requested: (\S+) Maximum Used: (\S+)/
 
 export function saidIn(message: string): Said {

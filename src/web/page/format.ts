@@ -1,4 +1,4 @@
-// Numbers, sizes, times and ids as text for people.
+// Formats numbers, sizes, times and IDs for display.
 
 const second = 1000
 const minute = 60 * second
@@ -20,7 +20,7 @@ export function formatCpus(value: number): string {
 
 const units = ['B', 'KB', 'MB', 'GB', 'TB', 'PB']
 
-/** Bytes in powers of 1024: whole up to MB, one decimal from GB on. */
+/** Uses powers of 1024, with one decimal from GB upwards. */
 export function formatBytes(sizeBytes: number): string {
   let value = sizeBytes
   let unit = 0
@@ -82,10 +82,10 @@ function pair(
   return rest === 0 || ms >= plainFromMs ? head : `${head} ${rest} ${smallName}`
 }
 
-/** `4 min ago`: one unit only, so that it seldom changes under the reader's eyes. */
+/** `4 min ago`. Uses one unit only, so that the text rarely changes. */
 export function formatAgo(atMs: number, nowMs: number): string {
   const ms = nowMs - atMs
-  // Clocks of two machines differ a little: a time in the near future counts as now.
+  // Allows for clock skew: a time in the near future counts as now.
   if (ms < -5 * second) return `in ${oneUnit(-ms)}`
   if (ms < second) return 'just now'
   return `${oneUnit(ms)} ago`

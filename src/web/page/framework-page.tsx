@@ -1,4 +1,4 @@
-// One framework: who it is, what it holds, what it is offered, its tasks.
+// The page of one framework: its details, offers and tasks.
 
 import type { ListedFramework, ListPage } from '../../messages/list.ts'
 import { ActButton } from './act-button.tsx'

@@ -1,4 +1,4 @@
-// The tables of frameworks: those the master knows, and those that ended.
+// The tables of registered and completed frameworks.
 
 import type { ListedAmounts, ListedFramework } from '../../messages/list.ts'
 import { formatCpus, formatMegabytes, formatNumber, formatPercent, stateName } from './format.ts'
@@ -145,7 +145,7 @@ export function FrameworkTables({ total, address }: FrameworkTablesProps) {
   )
 }
 
-/** A newcomer's next step: one command that makes something run. */
+/** Empty state with a command that runs a task. */
 export function NoFrameworks({ address }: { readonly address: string }) {
   return (
     <>

@@ -1,5 +1,4 @@
-// The top of every view: which cluster this is, who leads it, where to go, how fresh the picture
-// is.
+// The page header: cluster name, navigation, connection status, and details of the leading master.
 
 import type { ComponentChildren } from 'preact'
 import type { VersionInfo } from '../../base/version.ts'
@@ -23,7 +22,7 @@ export interface HeaderProps {
 
 export function Header({ feed, route, host, paused, onPause }: HeaderProps) {
   const { overview } = feed
-  // The view of the past comes from the registry, which has only agents and does not change. So other links and Pause are hidden.
+  // The historical view is static and has only agents, so the other links and Pause are hidden.
   const past = overview?.past
   return (
     <header class="top">
@@ -95,7 +94,7 @@ export function Header({ feed, route, host, paused, onPause }: HeaderProps) {
   )
 }
 
-/** `host:port` of the leading master, as one types it after `--master=`. */
+/** `host:port` of the leading master, in the form that `--master` takes. */
 export const leaderAddress = ({ leader }: Overview, fallback: string): string =>
   leader ? addressText(leader) : fallback
 

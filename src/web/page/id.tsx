@@ -1,4 +1,4 @@
-// A long id, shortened. The tooltip shows the whole id, and a button copies it.
+// A shortened ID, with the full ID as a tooltip and a copy button.
 
 import { useEffect, useState } from 'preact/hooks'
 import { browserWorld, copyText } from './browser.ts'

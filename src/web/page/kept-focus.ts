@@ -1,4 +1,4 @@
-// Rows come and go while somebody moves through them with the keyboard: the focus stays at its place in the table.
+// Keeps the keyboard focus at the same position in a table while rows are added and removed.
 
 import type { RefObject } from 'preact'
 import { useLayoutEffect } from 'preact/hooks'

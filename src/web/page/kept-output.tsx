@@ -1,4 +1,5 @@
-// The last output of a failed task, kept by the master: shown in place of a sandbox that is gone, or whose agent is away.
+// The end of a failed task's output, as saved by the master. Shown if the sandbox is deleted or its
+// agent is disconnected.
 
 import type { OutputResponse } from '../../messages/history.ts'
 import { formatBytes } from './format.ts'
@@ -13,21 +14,21 @@ const RETRY_MS = 10_000
 
 type File = 'stdout' | 'stderr'
 
-/** The output that the master has kept. Undefined as long as the sandbox can be read, or if nothing is kept. */
-export function useKept(task: Task): OutputResponse | undefined {
+/** Undefined while the sandbox is readable, or if the master saved no output. */
+export function useKept(task: Task): ShownOutput | undefined {
   const files = new URLSearchParams({ agent_id: task.slave_id, path: sandboxPath(task, '') })
   const isOver = isTerminal(task.state)
   const { problem } = useAnswer<unknown>(isOver ? `files/browse?${files}` : undefined, RETRY_MS)
   const query = new URLSearchParams({ framework: task.framework_id, task: task.id })
-  // A master that does not answer says nothing about the sandbox.
+  // A missing response does not mean that the sandbox is unavailable.
   const isRefused = problem !== undefined && problem.status !== 0
   const path = isOver && isRefused ? `task/output?${query}` : undefined
   const { value } = useAnswer<OutputResponse>(path, ONCE_MS)
   return isRefused && (value?.stdout ?? value?.stderr) ? value : undefined
 }
 
-/** The file that most likely says why the task failed. */
-export const fullest = ({ stderr }: OutputResponse): File => (stderr?.data ? 'stderr' : 'stdout')
+/** The file that most likely explains the failure. */
+export const fullest = ({ stderr }: ShownOutput): File => (stderr?.data ? 'stderr' : 'stdout')
 
 export function KeptOutput({ kept, file }: { readonly kept: OutputResponse; readonly file: File }) {
   const end = kept[file]

@@ -27,7 +27,7 @@ export const SkipLink = () => (
   </a>
 )
 
-/** The address holds the view, so a link within the page cannot be a plain `#content`. */
+/** The URL hash selects the view, so a plain `#content` link would navigate away. */
 function skipToContent(event: Event): void {
   event.preventDefault()
   document.getElementById('content')?.focus()

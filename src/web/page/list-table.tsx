@@ -1,4 +1,4 @@
-// A table over a list of the master, however long: the master searches, sorts and cuts out the page that is shown.
+// A table for the master's `/list/…` endpoints, which search, sort and page on the server.
 
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
@@ -11,7 +11,7 @@ import { useAnswer } from './use-answer.ts'
 export interface ListTableProps<K extends keyof Lists> {
   readonly title: string
   readonly list: K
-  /** Which rows belong here, as in the query of `/list/…`: `{ state: 'active' }`. */
+  /** Query parameters for `/list/…`, such as `{ state: 'active' }`. */
   readonly filters?: Readonly<Record<string, string>>
   readonly columns: readonly Column<Lists[K]>[]
   readonly keyOf: (row: Lists[K]) => string
@@ -32,14 +32,14 @@ export function ListTable<K extends keyof Lists>(props: ListTableProps<K>) {
     limit: String(pageSize),
   })
   const { value, problem } = useAnswer<ListPage<Lists[K]>>(`list/${list}?${query}`)
-  // The previous rows stay until the new answer arrives, unless they belong to another list or other filters.
+  // The previous rows stay until the new response arrives, unless the list or its filters changed.
   const before = useRef<{ readonly of: string; readonly value: ListPage<Lists[K]> } | undefined>(
     undefined,
   )
   const of = JSON.stringify([list, filters])
   if (value) before.current = { of, value }
   const shown = value ?? (before.current?.of === of ? before.current.value : undefined)
-  // Rows may vanish while somebody looks at the last page.
+  // The current page may no longer exist after rows were removed.
   const isBeyond = value !== undefined && value.rows.length === 0 && value.total > 0
   const last = lastPage(value?.total ?? 0)
   useEffect(() => {

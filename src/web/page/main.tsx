@@ -1,4 +1,4 @@
-// The page's entry: binds the app to this browser window.
+// The dashboard's entry point.
 
 import { render } from 'preact'
 import { App } from './app.tsx'

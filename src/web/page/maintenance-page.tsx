@@ -1,4 +1,4 @@
-// Machines that are taken out of service: agents that are drained, machines of the maintenance schedule, and those that are down.
+// The maintenance page: draining agents, and machines that are scheduled for maintenance or down.
 
 import type { Drains } from '../../messages/draining.ts'
 import { type Column, DataTable } from './data-table.tsx'
@@ -14,14 +14,14 @@ interface MachineId {
 interface Nanoseconds {
   readonly nanoseconds: number
 }
-/** The master's answer to `GET /maintenance/schedule`. */
+/** The response of `GET /maintenance/schedule`. */
 export interface Schedule {
   readonly windows?: readonly {
     readonly machine_ids?: readonly MachineId[]
     readonly unavailability: { readonly start: Nanoseconds; readonly duration?: Nanoseconds }
   }[]
 }
-/** The master's answer to `GET /maintenance/status`. */
+/** The response of `GET /maintenance/status`. */
 export interface MaintenanceStatus {
   readonly draining_machines?: readonly {
     readonly id: MachineId

@@ -1,4 +1,4 @@
-// The masters: who leads, who votes on the registry, and who is behind; and the log file of the master that serves the page.
+// The masters page: the leader, each master's voting status and lag, and the leader's log file.
 
 import { type Column, DataTable } from './data-table.tsx'
 import { formatNumber, plural } from './format.ts'
@@ -6,12 +6,12 @@ import { Output } from './output.tsx'
 import { useAnswer } from './use-answer.ts'
 import type { World } from './world.ts'
 
-/** The master's answer to `GET /leader`. */
+/** The response of `GET /leader`. */
 interface LeaderAnswer {
   readonly leader?: { readonly hostname: string; readonly port: number; readonly pid: string }
   readonly masters?: readonly string[]
 }
-/** The master's answer to `GET /replicated-log/members`. */
+/** The response of `GET /replicated-log/members`. */
 interface Members {
   readonly members: readonly string[]
   readonly quorum: number
@@ -42,14 +42,17 @@ const STANDINGS: Readonly<Record<string, string>> = {
   stranger: 'leader is missing from its member list',
 }
 
-/** A lag of up to this many positions is not shown, since writes may be in flight while the masters are asked for their positions. */
+/**
+ * A lag of up to this many positions is hidden, since writes may be in flight while the positions
+ * are collected.
+ */
 const FEW = 5
 
 export function masterRows(
   { leader, masters = [] }: LeaderAnswer,
   { members: several, standings = [] }: Pick<Members, 'members' | 'standings'>,
 ): MasterRow[] {
-  // A master without others has no list of members, and votes all the same.
+  // A single master has no member list, but still votes.
   const members = several.length > 0 ? several : standings.map(({ member }) => member)
   const leading = leader?.pid.split('@')[1]
   const last = Math.max(0, ...standings.map(({ end = 0 }) => end))

@@ -1,5 +1,4 @@
-// The current time for everything that says "4 min ago", by the master's clock, renewed each
-// second.
+// Relative times such as "4 min ago". They follow the master's clock and update every second.
 
 import { type ComponentChildren, createContext } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
@@ -10,10 +9,7 @@ const Now = createContext(0)
 
 export interface TickingProps {
   readonly world: World
-  /**
-   * The master's clock minus this machine's: times come from there, so they are compared with that
-   * clock.
-   */
+  /** The master's clock minus the browser's. */
   readonly skewMs: number
   readonly children: ComponentChildren
 }

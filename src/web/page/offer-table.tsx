@@ -1,4 +1,4 @@
-// The table of offers that frameworks hold and have not answered.
+// The table of outstanding offers.
 
 import type { ListedAmounts, ListedOffer, Overview } from '../../messages/list.ts'
 import { addressText } from '../../lists/address.ts'

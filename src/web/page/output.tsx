@@ -9,7 +9,7 @@ export interface OutputProps {
   readonly world: World
   /** The agent that has the file. Undefined for a file of the master. */
   readonly agentId: string | undefined
-  /** The file, as the master's `/files` routes name it. */
+  /** The virtual path for the master's `/files` routes. */
   readonly path: string
 }
 
@@ -25,7 +25,7 @@ export function Output({ world, agentId, path }: OutputProps) {
     const pre = box.current
     if (!pre) return
     if (atEnd) pre.scrollTop = pre.scrollHeight
-    // A request for earlier text clears `atEnd` at once, but the text arrives later.
+    // A request for earlier text clears `atEnd` immediately, but the text arrives later.
     else if (heightBefore.current === pre.scrollHeight) return
     else if (heightBefore.current > 0) pre.scrollTop += pre.scrollHeight - heightBefore.current
     heightBefore.current = 0

@@ -1,4 +1,4 @@
-// The first view: what needs attention, how full the cluster is, what runs and what ran.
+// The overview page: alerts, resource usage, and active and completed tasks.
 
 import type { Overview as Facts } from '../../messages/list.ts'
 import { NoAgents } from './agent-table.tsx'

@@ -1,4 +1,4 @@
-// The bar under the header of a page that shows the past, with controls to move through it.
+// The toolbar of the historical view, with controls to move through the registry's log.
 
 import { useEffect } from 'preact/hooks'
 import type { Past } from '../../messages/list.ts'
@@ -7,7 +7,7 @@ import { Ago } from './now.tsx'
 import { afterKey, clamp } from './past.ts'
 
 export interface PastBarProps {
-  /** The past state that the page shows now. */
+  /** The historical state that is displayed. */
   readonly past: Past
   /** The position that was requested last. Its state may not have arrived yet. */
   readonly wanted: number | undefined

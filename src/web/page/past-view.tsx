@@ -1,4 +1,5 @@
-// The views of the past show what the registry knew at a position of the log: agents. It holds no frameworks, tasks and offers.
+// The historical view: the agents in the registry at a log position. The registry has no
+// frameworks, tasks or offers.
 
 import type { ListedAgent, ListPage, Overview, Past } from '../../messages/list.ts'
 import { addressText } from '../../lists/address.ts'

@@ -1,8 +1,7 @@
-// Navigation in the past: the log position in the page's address, and the keys that change it. Pure.
+// The log position of the historical view: its URL parameter, and the keys that change it. Pure.
 
 import type { Past } from '../../messages/list.ts'
 
-/** The position in an address' `?…`; undefined if there is none. */
 export function positionIn(search: string): number | undefined {
   const text = new URLSearchParams(search).get('position') ?? ''
   return /^\d{1,15}$/.test(text) ? Number(text) : undefined
@@ -12,7 +11,7 @@ export function searchAt(position: number): string {
   return `?position=${position}`
 }
 
-/** The path to request from the master. A master that shows the present ignores the position. */
+/** The overview's path. A live master ignores the position. */
 export function pathAt(position: number | undefined): string {
   return `list/overview${position === undefined ? '' : searchAt(position)}`
 }

@@ -2,19 +2,21 @@
 
 import type { Overview } from '../../messages/list.ts'
 import { skewOf } from './skew.ts'
-import { backoffMs, REDIRECTED, type Timer, type World } from './world.ts'
+import { retryDelayMs, REDIRECTED, type Timer, type World } from './world.ts'
 
 export type Connection =
-  /** Waits for the first answer. */
+  /** Waiting for the first response. */
   | { readonly kind: 'connecting' }
   | { readonly kind: 'live' }
-  /** Stopped by the reader, or because the page is hidden. */
+  /** Paused by the user. */
   | { readonly kind: 'paused' }
-  /** The master did not answer. */
+  /** The master did not respond. */
   | { readonly kind: 'lost'; readonly retryAtMs: number }
-  /** This master does not lead. `leader` is the one that does, if there is one. */
+  /** This master is not the leader. `leader` is undefined during an election. */
   | { readonly kind: 'standby'; readonly retryAtMs: number; readonly leader: Leader | undefined }
-  /** The master answers without an overview, for example while it recovers; `text` is its answer. */
+  /**
+   * The master responded with an error, for example during recovery. `text` is the response body.
+   */
   | {
       readonly kind: 'refused'
       readonly retryAtMs: number
@@ -22,26 +24,28 @@ export type Connection =
       readonly text: string
     }
 
-/** Where the leading master is. */
 export interface Leader {
   readonly hostname: string
   readonly port: number
 }
 
-/** The page's knowledge of the whole cluster. `overview` is the last one received, however old. */
+/** The poller's state. `overview` is the last one received, however old. */
 export interface Feed {
   readonly connection: Connection
   readonly overview: Overview | undefined
-  /** When the master last confirmed `overview`, by this machine's clock. */
+  /** When the master last confirmed `overview`, by the browser's clock. */
   readonly confirmedAtMs: number | undefined
   /**
-   * The master's clock minus this machine's; 0 while they agree to within the Date header's precision.
+   * The master's clock minus the browser's; 0 while they agree within the Date header's precision.
    */
   readonly skewMs: number
 }
 
 const intervalMs = 1000
-/** The pause is at least this many times as long as the request. Slow answers cost the master much, so they get at most a fifth of the time. */
+/**
+ * Minimum ratio of idle time to request time: slow requests take at most a fifth of the master's
+ * time.
+ */
 const restPerWork = 4
 const refusedRetryMs = 2000
 
@@ -57,12 +61,12 @@ export class Poller {
   #etag: string | undefined
   #failures = 0
   #timer: Timer | undefined
-  /** Number of the newest request. Answers to older requests are ignored. */
+  /** Sequence number of the newest request. Responses to older requests are ignored. */
   #ask = 0
   /** The path to poll, relative to the page. */
   #path: string
   #asking = false
-  /** Another path has to be requested as soon as the current request ends. */
+  /** The path changed during the current request, so the next request must follow immediately. */
   #hurry = false
 
   constructor(world: World, onFeed: (feed: Feed) => void, path = 'list/overview') {
@@ -72,8 +76,8 @@ export class Poller {
   }
 
   /**
-   * Polls another position of the log from now on. A request in flight finishes first, and then only the latest path is requested: a slider
-   * moves faster than answers come.
+   * Switches to another log position. A request in flight finishes first, and then only the latest
+   * path is requested, because the slider moves faster than responses arrive.
    */
   follow(path: string): void {
     if (path === this.#path) return
@@ -87,13 +91,16 @@ export class Poller {
     return this.#feed
   }
 
-  /** Polls at once, and keeps polling. Also ends a pause or a long back-off. */
+  /** Polls immediately, and keeps polling. Also ends a pause or a backoff. */
   start(): void {
     this.#timer?.cancel()
     void this.#poll(++this.#ask)
   }
 
-  /** Stops polling. With `paused` the page says so; with `silent`, for a hidden page, it does not. */
+  /**
+   * Stops polling. `paused` is displayed as the connection status; `silent`, for a hidden page, is
+   * not.
+   */
   stop(said: 'paused' | 'silent'): void {
     this.#timer?.cancel()
     this.#ask++
@@ -110,13 +117,14 @@ export class Poller {
     if (this.#hurry) {
       this.#hurry = false
       this.start()
-      // This answer is for an earlier position. It is still shown, since it is closer to the wanted position than the state on the page.
+      // This response is for an earlier position. It is still shown, since it is newer than the
+      // displayed state.
     }
     const endMs = this.#world.now()
-    // After a gap another master may answer, and use the same ETag for another state.
+    // After a failure another master may respond, and use the same ETag for different content.
     this.#etag = outcome.kind === 'live' ? outcome.etag : undefined
     if (outcome.kind === 'lost') {
-      const waitMs = backoffMs(++this.#failures)
+      const waitMs = retryDelayMs(++this.#failures)
       this.#become({ connection: { kind: 'lost', retryAtMs: endMs + waitMs } })
       this.#again(ask, waitMs)
       return
@@ -190,9 +198,9 @@ type Outcome =
   | { readonly kind: 'refused'; readonly status: number; readonly text: string }
   | { readonly kind: 'standby'; readonly leader: Leader | undefined }
 
-/** The answer to `GET /leader`. */
+/** The response of `GET /leader`. */
 interface LeaderAnswer {
-  /** Id of the master that answers. */
+  /** ID of the responding master. */
   readonly id: string
   readonly leading: boolean
   readonly leader?: Leader & { readonly id: string }

@@ -1,4 +1,5 @@
-// Confirmation dialogs for the actions of operators. Each says what will happen, and to how many tasks.
+// The contents of the confirmation dialogs for operator actions. Each states the effect and the
+// number of affected tasks.
 
 import { addressText } from '../../lists/address.ts'
 import type { Holding } from '../../messages/holding.ts'
@@ -36,7 +37,7 @@ export const killing = ({ id, name, frameworkId, framework, host }: TaskMeant): 
 export interface FrameworkMeant {
   readonly id: string
   readonly name: string
-  /** How many of its tasks have not ended. */
+  /** Number of non-terminal tasks. */
   readonly tasks: number
 }
 
@@ -66,7 +67,7 @@ export const tearingDown = ({ id, name, tasks }: FrameworkMeant): Question => ({
 export interface AgentMeant {
   readonly id: string
   readonly host: string
-  /** How many tasks have not ended there. */
+  /** Number of non-terminal tasks. */
   readonly tasks: number
   /** Whether the master has no connection to the agent at present. */
   readonly isAway: boolean

@@ -12,7 +12,7 @@ import { WhyOffers } from './why-offers.tsx'
 /** Amounts by name; memory and disk in MB. */
 type ByName = Readonly<Record<string, number>>
 
-/** A role in the master's answer to `GET /roles`. */
+/** A role in the response of `GET /roles`. */
 export interface Role {
   readonly name: string
   readonly weight: number
@@ -135,7 +135,7 @@ function Quota({ role: { quota } }: { readonly role: Role }) {
   )
 }
 
-/** One role: what its frameworks are offered, and why they are not offered more. */
+/** The page of one role: its resources, its offers, and the reasons that limit them. */
 export function RolePage({ name }: { readonly name: string }) {
   const { value } = useAnswer<{ readonly roles: readonly Role[] }>('roles', 2000)
   const role = value?.roles.find(one => one.name === name)

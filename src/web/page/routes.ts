@@ -1,12 +1,9 @@
-// Parses and builds the addresses within the page (`#/…`). Ids are untrusted text, so every part is
+// Parses and builds the dashboard's URL hashes (`#/…`). IDs are untrusted, so every segment is
 // percent-encoded.
 
 import { withoutQuery } from './address.ts'
 
-/**
- * The shown part of a task's sandbox: a file's text or a folder's list; `path` is relative to the
- * sandbox.
- */
+/** The displayed file or directory of a task's sandbox. `path` is relative to the sandbox. */
 export interface SandboxView {
   readonly view: 'read' | 'browse'
   readonly path: string

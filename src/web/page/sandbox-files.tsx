@@ -28,7 +28,9 @@ export interface SandboxFilesProps {
   readonly virtualPath: string
 }
 
-/** Polling interval. Long, because a list that changes while it is read is no help. A button refreshes the list. */
+/**
+ * Effectively no polling: a list that changes while it is read is confusing. A button refreshes it.
+ */
 const onceMs = 3_600_000
 
 export function SandboxFiles({ row, path, virtualPath }: SandboxFilesProps) {
@@ -68,7 +70,7 @@ function columnsOf(row: Owner, path: string): Column<FileEntry>[] {
   return [
     {
       title: 'Name',
-      // Folders first, as in every file list.
+      // Directories sort first.
       value: entry => `${isFolder(entry) ? 0 : 1}${nameOf(entry)}`,
       cell: entry => <EntryLink row={row} path={path} entry={entry} />,
     },

@@ -1,4 +1,4 @@
-// A task's state as a symbol and a word. The colour only repeats what they say.
+// State badges: a symbol and a word, so that no meaning depends on colour.
 
 import { stateName } from './format.ts'
 import { type Tone, toneMarks, toneOf } from './task-state.ts'
@@ -15,7 +15,7 @@ export function Badge({ tone, text }: { readonly tone: Tone; readonly text: stri
   )
 }
 
-/** The same look for the states of agents and frameworks. */
+/** The badge for the states of agents and frameworks. */
 export function MemberBadge({ state }: { readonly state: string }) {
   return <Badge tone={memberTones[state] ?? 'unsure'} text={state} />
 }

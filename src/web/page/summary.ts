@@ -1,8 +1,8 @@
-// The numbers at the top of the overview: who is there, what runs, how full the cluster is.
+// The overview's figures: agent and task counts, and resource usage.
 
 import type { ListedAmounts, Overview } from '../../messages/list.ts'
 
-/** One resource of all active agents, cut in three; `used + offered + free` is `total`. */
+/** One resource, summed over all active agents. `used + offered + free` equals `total`. */
 export interface Usage {
   readonly used: number
   readonly offered: number
@@ -16,7 +16,7 @@ export interface Summary {
     readonly inactive: number
     readonly unreachable: number
   }
-  /** Tasks by state, the usual states always present (0), others only when there are such tasks. */
+  /** Task counts by state. The common states are always present, others only if non-zero. */
   readonly tasks: readonly { readonly state: string; readonly count: number }[]
   readonly usage: Readonly<Record<keyof ListedAmounts, Usage>>
 }

@@ -12,7 +12,9 @@ export interface Column<Row> {
   readonly cell: (row: Row) => ComponentChildren
   /** The value that the column sorts by, if the browser has all rows (`DataTable`). */
   readonly value?: (row: Row) => SortValue
-  /** The name of the column's order at the master. A column with neither this nor `value` does not sort. */
+  /**
+   * The column's sort key at the master. A column with neither `sort` nor `value` is not sortable.
+   */
   readonly sort?: string
   /** `number` and `time` columns show the largest and latest first. */
   readonly kind?: 'number' | 'time'
@@ -30,11 +32,11 @@ export interface TableFrameProps<Row> {
   readonly columns: readonly Column<Row>[]
   readonly keyOf: (row: Row) => string
   readonly choice: TableChoice
-  /** The shown page of the rows that were found. */
+  /** The displayed page of the matching rows. */
   readonly page: Page<Row>
   /** Number of rows without the search. */
   readonly all: number
-  /** Shown instead of rows when there are none: says what to do. */
+  /** Shown if there are no rows. */
   readonly empty: ComponentChildren
   /** Whether the rows are about to be replaced. */
   readonly isOld?: boolean
@@ -44,7 +46,7 @@ export const sortOf = <Row,>(column: Column<Row>): string => column.sort ?? colu
 
 const isSorted = <Row,>({ value, sort }: Column<Row>): boolean => Boolean(value ?? sort)
 
-/** The names of all orders that a table has. */
+/** All sort keys of a table. */
 export const sortsOf = <Row,>(columns: readonly Column<Row>[]): readonly string[] =>
   columns.filter(isSorted).map(sortOf)
 
@@ -101,7 +103,7 @@ export function TableFrame<Row>(props: TableFrameProps<Row>) {
   )
 }
 
-/** A search begins when the reader pauses, not with every letter. */
+/** Debounce delay of the search field. */
 const pauseMs = 150
 
 function Search({ title, choice }: { readonly title: string; readonly choice: TableChoice }) {
@@ -109,7 +111,8 @@ function Search({ title, choice }: { readonly title: string; readonly choice: Ta
   const [typed, setTyped] = useState(search)
   const begun = useRef(search)
   useEffect(() => {
-    // Only a change from outside, such as the Back button, overwrites the field: more may have been typed since the field's own search began.
+    // Only an external change, such as the Back button, overwrites the field: the user may have
+    // typed more since its last search.
     if (search !== begun.current) setTyped(search)
     begun.current = search
   }, [search])
@@ -120,7 +123,7 @@ function Search({ title, choice }: { readonly title: string; readonly choice: Ta
       onSearch(typed)
     }, pauseMs)
     return () => clearTimeout(timer)
-    // Only what is typed begins a search: the address may change for other reasons.
+    // Only typing starts a search: the URL may change for other reasons.
   }, [typed])
   return (
     <input
@@ -185,8 +188,7 @@ function Heading<Row>(props: {
   const name = sortOf(column)
   const sorted = sort.title === name
   const order = sort.descending ? 'descending' : 'ascending'
-  // The first click sorts in the most useful direction: the largest first, the latest first, or the alphabet from its
-  // start.
+  // The first click sorts numbers and times in descending order, and text in ascending order.
   const descending = sorted ? !sort.descending : column.kind !== undefined
   return (
     <th scope="col" class={classOf(column)} aria-sort={sorted ? order : undefined}>
@@ -209,7 +211,7 @@ function Body<Row>(props: {
   readonly columns: readonly Column<Row>[]
   readonly keyOf: (row: Row) => string
 }) {
-  // An id can come twice (a task's id may be used again once it is over), a key must not.
+  // IDs can repeat (a terminated task's ID may be reused), but keys must be unique.
   const seen = new Map<string, number>()
   return props.page.rows.map(row => {
     const key = props.keyOf(row)

@@ -1,5 +1,4 @@
-// Search, sort and page over plain rows: what is shown is always at most one page, however many
-// rows there are.
+// Filters, sorts and pages table rows.
 
 import { sorted, type SortValue, wordsOf } from '../../base/listing.ts'
 
@@ -41,7 +40,7 @@ export interface Page<Row> {
   readonly total: number
 }
 
-/** Page `wanted` of the rows, or the last page if there are fewer pages. */
+/** The requested page, or the last page if there are fewer. */
 export function pageOf<Row>(
   rows: readonly Row[],
   wanted: number,

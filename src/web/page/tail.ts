@@ -1,10 +1,9 @@
 // Follows the end of a growing file on an agent, through the master.
 //
-// Offsets are in bytes, but reads return text. The file's length is asked for first and exactly the bytes
-// up to it are read, so the place of the next read never depends on how many bytes a character
-// took.
+// Offsets are in bytes, but reads return text. So the file's length is requested first, and exactly
+// the bytes up to it are read: the next offset then never depends on the encoding.
 
-import { backoffMs, type Timer, type World } from './world.ts'
+import { retryDelayMs, type Timer, type World } from './world.ts'
 
 export interface TailView {
   readonly text: string
@@ -12,19 +11,19 @@ export interface TailView {
   readonly startBytes: number
   readonly endBytes: number
   readonly status: 'loading' | 'following' | 'failed'
-  /** The master's answer, when failed. */
+  /** The error message, if `status` is `failed`. */
   readonly problem: string
-  /** The file became shorter than what was read: it was rotated or written anew. */
+  /** The file was truncated or rotated. */
   readonly restarted: boolean
 }
 
 /** Size of the first read, and of each step back in the file. */
 export const stepBytes = 32 * 1024
-/** Limit on the text that is kept. The oldest pieces are dropped first. */
+/** Maximum size of the buffered text. The oldest chunks are dropped first. */
 export const keptBytes = 512 * 1024
 const followMs = 1000
 
-/** A piece of text that was read, and the offset of its first byte. */
+/** Text from one read, and the offset of its first byte. */
 interface Piece {
   readonly startBytes: number
   readonly text: string
@@ -41,7 +40,10 @@ export class Tail {
   #failures = 0
   #timer: Timer | undefined
   #stopped = true
-  /** Serializes the reads: a read of earlier text and a read of new text must not change the pieces at the same time. */
+  /**
+   * Serializes the reads, so that reads of earlier and of new text do not change the chunks
+   * concurrently.
+   */
   #busy: Promise<void> = Promise.resolve()
 
   /** `agentId` undefined: a file of the master. */
@@ -138,7 +140,7 @@ export class Tail {
   #failed(problem: string): void {
     if (this.#stopped) return
     this.#show('failed', problem)
-    this.#again(backoffMs(++this.#failures))
+    this.#again(retryDelayMs(++this.#failures))
   }
 
   #again(waitMs: number): void {
@@ -169,7 +171,7 @@ export class Tail {
 
 const replacement = '\uFFFD'
 
-/** No character takes more bytes in UTF-8. */
+/** Maximum length of a character in UTF-8. */
 const characterBytesMax = 4
 
 /**

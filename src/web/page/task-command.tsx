@@ -45,7 +45,7 @@ export function Command({ command, missing }: CommandProps) {
   )
 }
 
-/** The command as one would type it. */
+/** The command as a shell command line. */
 function lineOf({ shell, value = '', arguments: argv = [] }: ShownCommand): string {
   if (shell) return value
   // The first argument is the name by which the program is started.

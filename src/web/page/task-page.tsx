@@ -1,4 +1,4 @@
-// One task: what it does or why it ended, what it wrote, what it uses, and its life step by step.
+// The page of one task: its details, failure reason, output, resource usage and timeline.
 
 import { addressText } from '../../lists/address.ts'
 import type { TaskDetails } from '../../messages/task-details.ts'
@@ -32,7 +32,7 @@ import type { World } from './world.ts'
 
 type TaskRoute = Extract<Route, { page: 'task' }>
 
-/** The master's answer to `GET /task`. */
+/** The response of `GET /task`. */
 export type TaskAnswer = TaskDetails & { readonly task: Task }
 
 export interface TaskPageProps {
@@ -233,7 +233,10 @@ function Sandbox({ task, route, world }: SandboxProps) {
 
 const onceMs = 3_600_000
 
-/** The file in which a failed task most likely says why: `stderr`, unless it is empty. Undefined until the agent has listed its files. */
+/**
+ * The file that most likely explains a failure: `stderr`, unless it is empty. Undefined until the
+ * agent has listed the sandbox.
+ */
 function useLastWritten(task: Task, isWanted: boolean): string | undefined {
   const isFailed = toneOf(task.state) === 'bad'
   const query = new URLSearchParams({ agent_id: task.slave_id, path: sandboxPath(task, '') })

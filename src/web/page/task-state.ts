@@ -1,6 +1,6 @@
-// The task states and what they mean to a reader: waiting, well, over, or wrong.
+// Classifies task states for display.
 
-/** How a state is coloured and marked; the word is always there too, colour alone tells nothing. */
+/** Selects the colour and symbol of a state. */
 export type Tone = 'waiting' | 'good' | 'done' | 'ended' | 'bad' | 'unsure'
 
 const tones: Readonly<Record<string, Tone>> = {

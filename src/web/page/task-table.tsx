@@ -146,9 +146,9 @@ const latestStarted = { title: 'started', descending: true }
 const latestEnded = { title: 'ended', descending: true }
 
 export interface TaskTablesProps {
-  /** Which tasks, as in the query of `/list/tasks`: `{ agent: id }`. Absent: all. */
+  /** Query parameters for `/list/tasks`, such as `{ agent: id }`. Default: all tasks. */
   readonly of?: Readonly<Record<string, string>>
-  /** Shown when nothing runs: says what to do. */
+  /** Shown if there are no active tasks. */
   readonly noneActive: ComponentChildren
 }
 

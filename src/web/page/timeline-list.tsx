@@ -1,4 +1,4 @@
-// A task's states in the order they came, with the time each took and the reasons given; and its upcoming deadlines.
+// Renders a task's state transitions with their durations and reasons, and its upcoming deadlines.
 
 import type { Deadline } from '../../messages/task-details.ts'
 import { saidIn } from './ending.ts'

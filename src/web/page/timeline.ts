@@ -1,4 +1,4 @@
-// A task's life as steps: what it became, when, how long it stayed so, and why.
+// Converts a task's status updates into timeline steps.
 
 import type { Task } from './state.ts'
 import { isTerminal } from './task-state.ts'
@@ -31,7 +31,7 @@ export function timelineOf(task: Task): Step[] {
   })
 }
 
-/** Where the agent keeps a task's files, as the master's `/files` routes name it. */
+/** The virtual path of a sandbox file, for the master's `/files` routes. */
 export function sandboxPath(task: Task, path: string): string {
   const executorId = task.executor_id || task.id
   const sandbox = `/frameworks/${task.framework_id}/executors/${executorId}/runs/latest`

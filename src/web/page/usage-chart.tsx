@@ -1,5 +1,5 @@
-// Charts of the processors and the memory that a task used in the last hour, with figures. Limits are dashed lines with
-// their names, so nothing depends on colours.
+// Charts of a task's CPU and memory usage over the last hour. Limits are labelled dashed lines, so
+// that nothing depends on colour.
 
 import { useState } from 'preact/hooks'
 import type { TaskHistory } from '../../messages/usage.ts'

@@ -1,17 +1,17 @@
-// How a view gets its data: it names a path of the master, and is rendered again whenever the answer changes.
-//
-//     const { value, problem } = useAnswer<Why>(`why?${new URLSearchParams({ agent: id })}`)
+// The hook through which components poll the server. A component re-renders when the response
+// changes.
 
 import { createContext } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
 import { type Answer, type Answers, NOTHING } from './answers.ts'
 
-/** Set by the page around all views. */
+/** Provided by the root component. */
 export const AnswersContext = createContext<Answers | undefined>(undefined)
 
 /**
- * The master's answer to `GET path`, renewed every second while the page is visible. `path` is relative to the page: `list/tasks?limit=50`.
- * Without a path nothing is asked. After a new path, `value` is undefined until its answer is there.
+ * Polls `GET path` while the page is visible. `path` is relative to the page
+ * (`list/tasks?limit=50`); undefined disables the query. After `path` changes, `value` is undefined
+ * until the first response.
  */
 export function useAnswer<T>(path: string | undefined, everyMs = 1000): Answer<T> {
   const answers = useAnswers()
@@ -23,7 +23,7 @@ export function useAnswer<T>(path: string | undefined, everyMs = 1000): Answer<T
   return (path === undefined ? NOTHING : answers.get(path)) as Answer<T>
 }
 
-/** For buttons: `renew('list/tasks')` asks again at once for all that may have changed. */
+/** For actions that need to `refresh()` the data that they changed. */
 export function useAnswers(): Answers {
   const answers = useContext(AnswersContext)
   if (!answers)

@@ -1,4 +1,4 @@
-// Renders the view that the address selects.
+// Renders the view that the URL selects.
 
 import type { Overview as Facts } from '../../messages/list.ts'
 import { AgentPage } from './agent-page.tsx'

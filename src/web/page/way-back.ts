@@ -3,13 +3,16 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { withoutQuery } from './address.ts'
 
-/** The state of each entry in the browser's history that the page has shown. An entry that a link has just made has none. */
+/**
+ * Marks the history entries that have been displayed. An entry that a link has just created has no
+ * state.
+ */
 const SEEN = 'seen'
 
 /** All files of a task count as one view, so that switching between them keeps the scroll position. */
 const viewOf = (hash: string): string => withoutQuery(hash).split('/').slice(0, 4).join('/')
 
-/** `hash`: the address of the view that is drawn. */
+/** `hash` is the URL hash of the view being rendered. */
 export function useWayBack(hash: string): void {
   const before = useRef(hash)
   const heights = useRef(new Map<string, number>())

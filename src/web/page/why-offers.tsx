@@ -69,10 +69,10 @@ export interface WhyOffersProps {
   readonly id: string
 }
 
-/** Answer of the master's `/why`, for one agent, framework or role. */
+/** Shows the response of `/why` for one agent, framework or role. */
 export function WhyOffers({ about, id }: WhyOffersProps) {
   const { value: found } = useAnswer<Why>(`why?${new URLSearchParams({ [about]: id })}`, renewMs)
-  // The banner says if the master does not answer.
+  // The banner reports a master that is not responding.
   if (!found) return null
   const { offered, reasons } = found
   const offers = offered.map(({ resources, ...offer }) => ({

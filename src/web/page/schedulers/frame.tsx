@@ -1,4 +1,4 @@
-// The page of a scheduler: its header, and the view that the address names.
+// The root component of a scheduler's page: the header, and the view that the URL selects.
 
 import { type ComponentType, render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -101,7 +101,7 @@ function useAnswersWhileSeen(world: World) {
   return { answers, skewMs }
 }
 
-/** Binds a page to this browser window. */
+/** Renders a scheduler's page into the document. */
 export function show<Info>(pages: Pages<Info>): void {
   const root = document.getElementById('app')
   if (!root) return

@@ -1,4 +1,4 @@
-// Addresses within a scheduler's page (`#/NAME`), and links to the cluster's dashboard.
+// URL hashes of a scheduler's page (`#/NAME`), and links to the cluster's dashboard.
 
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
@@ -9,10 +9,10 @@ import { decode, frameworkHref, taskHref } from '../routes.ts'
 /** The name is encoded, since it may contain slashes and is untrusted text. */
 export const hrefOf = (name: string): string => `#/${encodeURIComponent(name)}`
 
-/** The name of the job or service in an address. Empty for the list view. */
+/** The job or service name in a URL hash. Empty for the list view. */
 export const nameIn = (hash: string): string => decode(withoutQuery(hash).replace(/^#?\/?/, ''))
 
-/** The scheduler's place in the cluster. Both fields are missing until a master has accepted the scheduler. */
+/** Both fields are missing until the scheduler has registered with a master. */
 export interface Cluster {
   /** Address of the leading master's dashboard: `http://10.0.0.1:5050/`. */
   readonly dashboard?: string | null | undefined

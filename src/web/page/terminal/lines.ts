@@ -1,7 +1,7 @@
-// The master's answer to `POST /terminal`: one JSON object a line, for as long as the shell runs.
+// Parses the response of `POST /terminal`: one JSON object per line, for as long as the shell runs.
 
 export interface Line {
-  /** The terminal's name, which requests with input must give. Only in the first line. */
+  /** The terminal's ID, which input requests must pass. Only in the first line. */
   readonly terminal?: string
   /** Output of the shell, in base64. */
   readonly data?: string
@@ -9,7 +9,7 @@ export interface Line {
   readonly end?: string
 }
 
-/** Reads no further while its caller is busy, so that the shell has to wait for a slow page. */
+/** Does not read ahead of its caller, so that a slow page applies backpressure to the shell. */
 export async function* linesOf(body: ReadableStream<Uint8Array>): AsyncGenerator<Line> {
   const reader = body.getReader()
   const decoder = new TextDecoder()

@@ -13,11 +13,14 @@ import { DARK, LIGHT } from './themes.ts'
 import { Typing } from './typing.ts'
 
 const NARROW_PX = 600
-/** Shown output is acknowledged in steps of this size. The master sends only 128 KiB ahead, so Ctrl-C acts soon, however much a program prints. */
+/**
+ * Displayed output is acknowledged in steps of this size. The master sends at most 128 KiB ahead,
+ * so Ctrl-C takes effect quickly even if a program floods the terminal.
+ */
 const TELL_AFTER = 32 * 1024
 
 const element = (id: string): HTMLElement => document.getElementById(id)!
-const [link, said, button, screen] = ['task', 'said', 'open', 'screen'].map(element)
+const [link, said, button, screen] = ['task', 'status', 'open', 'screen'].map(element)
 
 const route = parseRoute(location.hash)
 const { frameworkId, taskId } = route.page === 'task' ? route : { frameworkId: '', taskId: '' }
@@ -36,7 +39,7 @@ const terminal = new Terminal({
 })
 const fit = new FitAddon()
 
-/** The master's name of the terminal that is open. */
+/** The ID of the open terminal. */
 let open: string | undefined
 let isUsed = false
 
@@ -61,7 +64,7 @@ function say(text: string, isOver = false): void {
   said!.classList.toggle('over', isOver)
 }
 
-/** Runs a shell until its end. Returns why it ended, or why there was none. */
+/** Runs a shell until it exits. Returns why it exited or failed to start. */
 async function run(): Promise<string> {
   if (!(await neighbours.hasRoom())) {
     return 'This browser already has four terminals open on this master. Close one first.'
@@ -103,7 +106,7 @@ function begin(name: string): void {
   neighbours.isOpen = true
   say('')
   terminal.focus()
-  // The window may have changed while the shell was started.
+  // The window may have been resized while the shell was starting.
   typing.tell({ rows: terminal.rows, columns: terminal.cols, shown: 0 })
 }
 
@@ -121,7 +124,7 @@ async function start(): Promise<void> {
   button!.focus()
 }
 
-/** Shows the names of the task and its machine. The shell matters more, and does not wait for this. */
+/** Shows the task's name and host. The shell does not wait for this. */
 async function describe(): Promise<void> {
   link!.textContent = taskId
   link!.setAttribute('href', `./${taskHref(frameworkId, taskId)}`)

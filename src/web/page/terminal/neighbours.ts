@@ -1,5 +1,5 @@
-// Counts the open terminals of this browser. A browser keeps six connections to a server, and each terminal holds one while it is open. With too
-// many terminals every other page of this master would hang.
+// Limits the open terminals of this browser. Browsers allow six connections per server and each
+// terminal holds one, so too many terminals would block every other page of this master.
 
 const MOST = 4
 const ANSWER_MS = 150

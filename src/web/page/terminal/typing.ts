@@ -1,11 +1,12 @@
-// Typed text on its way to the master: one request at a time, so that none overtakes another. The next one takes all that was typed meanwhile.
+// Sends terminal input to the master, one request at a time to preserve its order. Each request
+// carries all input queued during the previous one.
 
-/** The master takes 64 KiB at once; a character has up to three bytes here. */
+/** The master accepts 64 KiB per request, and a UTF-16 code unit takes up to three bytes. */
 const MAX_AT_ONCE = 16 * 1024
-/** A longer paste would be on its way for minutes. */
+/** A longer paste would take minutes to send. */
 const MAX_WAITING = 4 * 1024 * 1024
 
-/** Facts that go with the text: the size of the window, and how much output has been shown. */
+/** Sent along with the input: the window size, and how much output has been displayed. */
 export interface Facts {
   readonly rows?: number
   readonly columns?: number
@@ -57,7 +58,7 @@ export class Typing {
   }
 }
 
-/** Where the next part ends: never inside a surrogate pair. */
+/** The end of the next chunk, which is never inside a surrogate pair. */
 function endOfPart(text: string): number {
   if (text.length <= MAX_AT_ONCE) return text.length
   const last = text.charCodeAt(MAX_AT_ONCE - 1)

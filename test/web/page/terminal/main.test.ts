@@ -103,7 +103,7 @@ async function open(referrer: string, refused?: Response, unusual: Unusual = {})
     return path === 'terminal' ? (refused ?? new Response(body)) : master.input()
   }
   const document = Object.assign(new PageDocument(), { referrer, documentElement: null })
-  const [link, said, button] = ['task', 'said', 'open', 'screen'].map(id => {
+  const [link, said, button] = ['task', 'status', 'open', 'screen'].map(id => {
     const element = new PageElement(document, id === 'open' ? 'button' : 'p')
     element.setAttribute('id', id)
     document.body.append(element)

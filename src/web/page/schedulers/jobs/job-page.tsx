@@ -1,4 +1,4 @@
-// One job: when it runs, and how its last runs ended.
+// The page of one job: its schedule and recent runs.
 
 import { ActButton } from '../../act-button.tsx'
 import { type Column, DataTable } from '../../data-table.tsx'
@@ -16,7 +16,7 @@ interface Definition {
   readonly command: string
 }
 
-/** `2026-03-29T03:15:00.000+02:00` as `2026-03-29 03:15 +02:00`: what clocks in the job's time zone show. */
+/** Formats `2026-03-29T03:15:00.000+02:00` as `2026-03-29 03:15 +02:00`, in the job's time zone. */
 const readingOf = (time: string): string =>
   `${time.slice(0, 16).replace('T', ' ')} ${time.slice(23)}`
 

@@ -1,4 +1,4 @@
-// All jobs: how the last run ended, when the next is due, and why a job waits.
+// The list of jobs, with their last result, next run and pending reason.
 
 import { type Column, DataTable } from '../../data-table.tsx'
 import { Due } from '../../now.tsx'

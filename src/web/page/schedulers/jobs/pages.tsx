@@ -1,4 +1,4 @@
-// The views of jobs, and the path of the scheduler's information about itself.
+// The views and the info endpoint of mesos-chronos.
 
 import type { Pages } from '../frame.tsx'
 import type { Cluster } from '../links.tsx'

@@ -33,7 +33,7 @@ export const killing = ({ name, state }: JobSummary): Question => ({
   }),
 })
 
-/** `definition`: the job as the scheduler has it, which is posted again. */
+/** `definition` is the job's current definition, which is posted back with `disabled` inverted. */
 export const switching = (job: JobSummary, definition: object): Question => {
   const { name, disabled, parents } = job
   return {

@@ -1,4 +1,4 @@
-// All services: how many instances run, and what each waits for.
+// The list of services, with their instance counts and pending reasons.
 
 import { useRef } from 'preact/hooks'
 import { type Column, DataTable } from '../../data-table.tsx'
@@ -85,7 +85,7 @@ export const Healthy = ({ app }: { readonly app: App }) =>
     <>{formatNumber(app.tasksHealthy)}</>
   )
 
-/** The instances that do not run the wanted definition, by version. */
+/** The instances that do not run the desired definition, by version. */
 export const Outdated = ({ app }: { readonly app: App }) => (
   <>
     {outdatedVersions(app).map(({ version, instances, image, ...command }, i) => (
@@ -102,7 +102,10 @@ export const Outdated = ({ app }: { readonly app: App }) => (
 const keyOf = ({ id }: App) => id
 const textOf = (app: App) => `${app.id} ${programOf(app)} ${stateOf(app).text}`
 
-/** Polling interval. The scheduler serializes all definitions for each answer, so the interval grows with their number: 5 s for 1,000 services. */
+/**
+ * The scheduler serializes all definitions for each response, so the polling interval grows with
+ * their number: 5 s for 1,000 services.
+ */
 const pauseMs = (services: number): number => 1000 * Math.min(Math.max(1, services / 200), 10)
 
 export function ServiceList({ world }: ViewProps) {

@@ -1,4 +1,4 @@
-// The views of services, and the path of the scheduler's information about itself.
+// The views and the info endpoint of mesos-marathon.
 
 import type { Pages } from '../frame.tsx'
 import { ServiceList } from './list.tsx'

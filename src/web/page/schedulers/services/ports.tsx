@@ -1,4 +1,5 @@
-// The ports of a service: the same port has one number in the container, one on each agent, and one for load balancers.
+// The ports of a service. Each has a container port, a host port, and a service port for load
+// balancers.
 
 import { type Column, DataTable } from '../../data-table.tsx'
 import type { App, PortRow } from './answers.ts'

@@ -1,4 +1,4 @@
-// One service: what it waits for and why, its instances, and its versions with buttons to go back to them.
+// The page of one service: its pending reason, instances, ports and versions.
 
 import { ActButton } from '../../act-button.tsx'
 import { type Column, DataTable } from '../../data-table.tsx'

@@ -1,4 +1,4 @@
-// The versions of a service, with buttons that go back to an earlier version.
+// The versions of a service, with buttons that restore an earlier one.
 
 import { useMemo } from 'preact/hooks'
 import { ActButton } from '../../act-button.tsx'

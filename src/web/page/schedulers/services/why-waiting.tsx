@@ -1,4 +1,4 @@
-// Why instances of a service do not run: what it waits for, and why the last offers were of no use.
+// Explains why instances of a service are pending, and why the latest offers were declined.
 
 import { Ago } from '../../now.tsx'
 import { useAnswer } from '../../use-answer.ts'
