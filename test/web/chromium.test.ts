@@ -9,14 +9,14 @@ import { pastHandler } from '../../src/cli/log/past/serve.ts'
 import type { LogEntry } from '../../src/log/log.ts'
 import { admit, entriesOf, recover, unreachable } from '../cli/log/logs.ts'
 import { until } from '../process/real-cluster.ts'
-import { killsTask } from './acting.ts'
+import { killsTask } from './kill-task.ts'
 import { type Launched, launchBrowser } from './browser.ts'
 import { builtPage } from './built-page.ts'
-import { agent, agentId, cluster, framework, frameworkId, offer, task } from './canned.ts'
-import { entersTask } from './entering.ts'
+import { agent, agentId, cluster, framework, frameworkId, offer, task } from './fixtures.ts'
+import { entersTask } from './open-terminal.ts'
 import { type FakeMaster, fakeMaster } from './fake-master.ts'
-import { goesBackAndForward, movesByKeyboard } from './moving.ts'
-import { withOperators } from './operated.ts'
+import { goesBackAndForward, movesByKeyboard } from './navigation.ts'
+import { withAuthenticatedCluster } from './authenticated-cluster.ts'
 import { showsRealCluster } from './real-cluster.ts'
 import { fitsEveryWidth } from './widths.ts'
 
@@ -98,9 +98,9 @@ async function runIn(launched: Launched): Promise<void> {
 
   t.test('shows a real cluster', t => showsRealCluster(t, browser))
   t.test('enters a task of a real cluster, and kills it', t =>
-    withOperators(t, async operated => {
-      await entersTask(t, browser, operated)
-      await killsTask(t, browser, operated)
+    withAuthenticatedCluster(t, async started => {
+      await entersTask(t, browser, started)
+      await killsTask(t, browser, started)
     }),
   )
 

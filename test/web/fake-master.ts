@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 import type { WhyReason } from '../../src/messages/why.ts'
 import type { BuiltPage } from './built-page.ts'
-import type { ClusterState } from './canned.ts'
+import type { ClusterState } from './fixtures.ts'
 import { listAnswer } from './lists.ts'
 
 export interface FakeMaster {

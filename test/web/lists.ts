@@ -13,17 +13,17 @@ import { isTerminal, type TaskState } from '../../src/messages/status.ts'
 import { KINDS, type ListKind } from '../../src/lists/kinds.ts'
 import { type AnyRow, pageOfRows } from '../../src/lists/live-list.ts'
 import { queryOf } from '../../src/lists/query.ts'
-import { type Agent, amounts, type Resources, type Task } from '../../src/web/page/state.ts'
-import type { ClusterState, Framework } from './canned.ts'
+import { type Agent, amounts, type Resources, type Task } from '../../src/web/page/data/state.ts'
+import type { ClusterState, Framework } from './fixtures.ts'
 
 /** `path`: as the page asks, `list/tasks?state=active`. Undefined for other paths. */
 export function listAnswer(state: ClusterState, path: string): object | undefined {
   const [, list, query = ''] = /^\/?list\/(\w+)\??(.*)$/.exec(path) ?? []
   const frameworks = [...state.frameworks, ...(state.completed_frameworks ?? [])]
   const page = <Row extends AnyRow>(kind: ListKind<Row>, rows: readonly Row[]): object => {
-    const asked = queryOf(kind, new URLSearchParams(query))
-    if (typeof asked === 'string') throw new Error(asked)
-    return pageOfRows(kind, rows, asked)
+    const requested = queryOf(kind, new URLSearchParams(query))
+    if (typeof requested === 'string') throw new Error(requested)
+    return pageOfRows(kind, rows, requested)
   }
   switch (list) {
     case 'overview':

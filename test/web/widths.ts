@@ -2,7 +2,7 @@
 
 import type { Page } from 'playwright-core'
 import type { Test } from 'tap'
-import { agent, agentId, cluster, framework, frameworkId, offer, task } from './canned.ts'
+import { agent, agentId, cluster, framework, frameworkId, offer, task } from './fixtures.ts'
 import type { FakeMaster } from './fake-master.ts'
 
 const host = 'ip-10-12-133-144.eu-west-1.compute.internal'

@@ -1,37 +1,37 @@
 // The dashboard's root component: header, connection banner, and the view that the URL selects.
 
 import { useCallback, useEffect, useState } from 'preact/hooks'
-import { AddressContext, useLocation } from './address.ts'
-import { Answers } from './answers.ts'
-import { Banner } from './banner.tsx'
-import { Header } from './header.tsx'
-import { SkipLink, useSearchKey } from './keys.tsx'
-import { Ticking } from './now.tsx'
-import { pathAt, positionIn, searchAt } from './past.ts'
-import { PastBar } from './past-bar.tsx'
-import { type Feed, Poller } from './poller.ts'
-import { parseRoute } from './routes.ts'
-import { titleOf } from './titles.ts'
-import { AnswersContext } from './use-answer.ts'
-import { View } from './view.tsx'
-import { useWayBack } from './way-back.ts'
-import type { World } from './world.ts'
+import { LocationContext, useLocation } from './data/location.ts'
+import { QueryCache } from './data/query-cache.ts'
+import { Banner } from './components/banner.tsx'
+import { Header } from './components/header.tsx'
+import { SkipLink, useSearchKey } from './components/keys.tsx'
+import { ClockProvider } from './components/time.tsx'
+import { pathAt, positionIn, searchAt } from './data/log-position.ts'
+import { HistoryBar } from './components/history-bar.tsx'
+import { type PollState, Poller } from './data/poller.ts'
+import { parseRoute } from './data/routes.ts'
+import { titleOf } from './data/titles.ts'
+import { QueryCacheContext } from './data/use-query.ts'
+import { View } from './pages/view.tsx'
+import { useScrollRestoration } from './components/scroll-restoration.ts'
+import type { BrowserEnv } from './data/browser-env.ts'
 
 export interface AppProps {
-  readonly world: World
+  readonly env: BrowserEnv
   /** `host:port` that served the page. */
   readonly host: string
 }
 
-export function App({ world, host }: AppProps) {
+export function App({ env, host }: AppProps) {
   const [paused, setPaused] = useState(false)
   const [position, goTo] = usePosition()
-  const { feed, retry } = useFeed(world, paused, pathAt(position))
-  const address = useLocation()
-  useWayBack(address.hash)
-  const route = parseRoute(address.hash)
-  const { overview } = feed
-  const answers = useAnswers(world, feed)
+  const { pollState, retry } = usePoller(env, paused, pathAt(position))
+  const hashLocation = useLocation()
+  useScrollRestoration(hashLocation.hash)
+  const route = parseRoute(hashLocation.hash)
+  const { overview } = pollState
+  const cache = useQueryCache(env, pollState)
   const title = titleOf(route, overview, host)
   useEffect(() => {
     document.title = title
@@ -39,33 +39,33 @@ export function App({ world, host }: AppProps) {
   useSearchKey()
 
   return (
-    <Ticking world={world} skewMs={feed.skewMs}>
-      <AnswersContext.Provider value={answers}>
+    <ClockProvider env={env} skewMs={pollState.skewMs}>
+      <QueryCacheContext.Provider value={cache}>
         <SkipLink />
         <Header
-          feed={feed}
+          pollState={pollState}
           route={route}
           host={host}
           paused={paused}
           onPause={() => setPaused(!paused)}
         />
-        {overview?.past && <PastBar past={overview.past} wanted={position} onGo={goTo} />}
-        <Banner feed={feed} host={host} onRetry={retry} />
-        <main id="content" tabIndex={-1} class={stale(feed) ? 'stale' : ''}>
+        {overview?.past && <HistoryBar past={overview.past} requested={position} onGo={goTo} />}
+        <Banner pollState={pollState} host={host} onRetry={retry} />
+        <main id="content" tabIndex={-1} class={stale(pollState) ? 'stale' : ''}>
           {overview ? (
-            <AddressContext.Provider value={address}>
-              <View route={route} overview={overview} world={world} host={host} />
-            </AddressContext.Provider>
+            <LocationContext.Provider value={hashLocation}>
+              <View route={route} overview={overview} env={env} host={host} />
+            </LocationContext.Provider>
           ) : (
-            <p class="empty">{feed.connection.kind === 'connecting' ? 'Loading…' : ''}</p>
+            <p class="empty">{pollState.connection.kind === 'connecting' ? 'Loading…' : ''}</p>
           )}
         </main>
-      </AnswersContext.Provider>
-    </Ticking>
+      </QueryCacheContext.Provider>
+    </ClockProvider>
   )
 }
 
-function stale({ connection }: Feed): boolean {
+function stale({ connection }: PollState): boolean {
   return 'retryAtMs' in connection
 }
 
@@ -81,9 +81,13 @@ function usePosition(): readonly [number | undefined, (position: number) => void
 }
 
 /** Polls while the page is visible and not paused. */
-function useFeed(world: World, paused: boolean, path: string): { feed: Feed; retry: () => void } {
-  const [poller] = useState(() => new Poller(world, feed => setFeed(feed), path))
-  const [feed, setFeed] = useState(poller.feed)
+function usePoller(
+  env: BrowserEnv,
+  paused: boolean,
+  path: string,
+): { pollState: PollState; retry: () => void } {
+  const [poller] = useState(() => new Poller(env, pollState => setPollState(pollState), path))
+  const [pollState, setPollState] = useState(poller.pollState)
   useEffect(() => poller.follow(path), [poller, path])
   useEffect(() => {
     if (paused) {
@@ -98,18 +102,18 @@ function useFeed(world: World, paused: boolean, path: string): { feed: Feed; ret
       poller.stop('silent')
     }
   }, [poller, paused])
-  return { feed, retry: () => poller.start() }
+  return { pollState, retry: () => poller.start() }
 }
 
 /** The views poll only while the page is visible and the polling of the overview succeeds. */
-function useAnswers(world: World, { connection }: Feed): Answers {
-  const [answers] = useState(() => new Answers(world))
+function useQueryCache(env: BrowserEnv, { connection }: PollState): QueryCache {
+  const [cache] = useState(() => new QueryCache(env))
   const isLive = connection.kind === 'live'
   useEffect(() => {
-    const follow = () => answers.rest(document.hidden || !isLive)
+    const follow = () => cache.setPaused(document.hidden || !isLive)
     follow()
     document.addEventListener('visibilitychange', follow)
     return () => document.removeEventListener('visibilitychange', follow)
-  }, [answers, isLive])
-  return answers
+  }, [cache, isLive])
+  return cache
 }

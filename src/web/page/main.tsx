@@ -2,10 +2,10 @@
 
 import { render } from 'preact'
 import { App } from './app.tsx'
-import { browserWorld } from './browser.ts'
+import { browserEnv } from './data/browser.ts'
 
 const root = document.getElementById('app')
 if (root) {
   root.textContent = ''
-  render(<App world={browserWorld} host={location.host} />, root)
+  render(<App env={browserEnv} host={location.host} />, root)
 }

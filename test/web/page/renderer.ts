@@ -3,9 +3,9 @@
 import { resolve } from 'node:path'
 import { build } from 'esbuild'
 import type { Overview } from '../../../src/messages/list.ts'
-import type { ClusterState } from '../canned.ts'
+import type { ClusterState } from '../fixtures.ts'
 import { listAnswer, overviewOf } from '../lists.ts'
-import { VirtualWorld } from './virtual-world.ts'
+import { FakeEnv } from './fake-env.ts'
 
 /** Answers of the master, by path; `Refused` for a path that it has no answer to. */
 export type Answered = Readonly<Record<string, unknown>>
@@ -23,14 +23,14 @@ export class Refused {
 type Render = (
   hash: string,
   overview: Overview,
-  world: VirtualWorld,
+  env: FakeEnv,
   answers: { get(path: string): unknown },
 ) => string
 
-/** A question before something is changed, as markup, and the request that follows `seconds` and a yes. */
+/** A confirmation before something is changed, as markup, and the request that follows `seconds` and a yes. */
 export interface Asked {
   readonly markup: string
-  deed(seconds: string): { readonly path: string; readonly body: string }
+  toRequest(seconds: string): { readonly path: string; readonly body: string }
 }
 
 interface Module {
@@ -49,21 +49,21 @@ export async function renderer() {
       loader: 'tsx',
       contents: `
         import { renderToString } from 'preact-render-to-string'
-        import { Dialog } from './act-button.tsx'
-        import * as questions from './questions.tsx'
-        import { Ticking } from './now.tsx'
-        import { parseRoute } from './routes.ts'
-        import { AnswersContext } from './use-answer.ts'
-        import { View } from './view.tsx'
-        export const render = (hash, overview, world, answers) => renderToString(
-          <Ticking world={world} skewMs={0}>
-            <AnswersContext.Provider value={answers}>
-              <View route={parseRoute(hash)} overview={overview} world={world} host="here:5050" />
-            </AnswersContext.Provider>
-          </Ticking>)
+        import { ConfirmDialog } from './components/confirm-dialog.tsx'
+        import * as confirmations from './pages/confirmations.tsx'
+        import { ClockProvider } from './components/time.tsx'
+        import { parseRoute } from './data/routes.ts'
+        import { QueryCacheContext } from './data/use-query.ts'
+        import { View } from './pages/view.tsx'
+        export const render = (hash, overview, env, answers) => renderToString(
+          <ClockProvider env={env} skewMs={0}>
+            <QueryCacheContext.Provider value={answers}>
+              <View route={parseRoute(hash)} overview={overview} env={env} host="here:5050" />
+            </QueryCacheContext.Provider>
+          </ClockProvider>)
         export const ask = (name, values) => {
-          const question = questions[name](...values)
-          return { markup: renderToString(<Dialog question={question} />), deed: question.deed }
+          const confirmation = confirmations[name](...values)
+          return { markup: renderToString(<ConfirmDialog confirmation={confirmation} />), toRequest: confirmation.toRequest }
         }
       `,
     },
@@ -84,9 +84,9 @@ export async function renderer() {
       const answer = answered[path] ?? listAnswer(state, path)
       return answer instanceof Refused ? { problem: answer } : { value: answer }
     }
-    return module.render(hash, overviewOf(state), new VirtualWorld(), { get })
+    return module.render(hash, overviewOf(state), new FakeEnv(), { get })
   }
-  /** `ask('draining', agent)` */
+  /** `ask('confirmDrain', agent)` */
   const ask = (name: string, ...values: unknown[]): Asked => module.ask(name, values)
   return { html, ask }
 }

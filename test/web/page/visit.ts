@@ -11,27 +11,27 @@ import type {
   Lists,
   Overview,
 } from '../../../src/messages/list.ts'
-import type { Reply } from '../../../src/web/page/world.ts'
-import { cluster } from '../canned.ts'
+import type { Reply } from '../../../src/web/page/data/browser-env.ts'
+import { cluster } from '../fixtures.ts'
 import { overviewOf } from '../lists.ts'
 import { Refused } from './renderer.ts'
-import { POSTED, reply, VirtualWorld } from './virtual-world.ts'
+import { POSTED, reply, FakeEnv } from './fake-env.ts'
 import { type pageFrom, PageWindow } from './window.ts'
 
 /** The time at which a page is opened, in seconds. */
-export const now = new VirtualWorld().now() / 1000
+export const now = new FakeEnv().now() / 1000
 export const minutesAgo = (minutes: number): number => now - 60 * minutes
 /** Half a minute is added, so that the words for it stay the same during a test. */
 export const inMinutes = (minutes: number): number => now + 60 * minutes + 30
 export const iso = (seconds: number): string => new Date(seconds * 1000).toISOString()
 
 /** An answer that never comes. */
-export const SILENCE = Symbol('silence')
+export const NO_RESPONSE = Symbol('silence')
 
 type Rows = { -readonly [K in keyof Lists]?: readonly Lists[K][] }
 
 /** All that the server knows. A test may change it at any time. */
-export interface Known extends Rows {
+export interface ServerData extends Rows {
   overview?: Partial<Overview>
   /** By path: a value, `Refused` or `SILENCE`. Other paths get no answer. */
   answers?: Record<string, unknown>
@@ -44,43 +44,43 @@ export interface Known extends Rows {
 export const pathWith = (path: string, query: Readonly<Record<string, string>>): string =>
   `${path}?${new URLSearchParams(query)}`
 
-function answerOf(known: Known, path: string): unknown {
+function answerOf(server: ServerData, path: string): unknown {
   const [route = '', text] = path.split('?')
   const query = new URLSearchParams(text)
-  if (route === 'list/overview') return { ...overviewOf(cluster()), ...known.overview }
-  const given = known.instead ?? known.answers?.[path]
+  if (route === 'list/overview') return { ...overviewOf(cluster()), ...server.overview }
+  const given = server.instead ?? server.answers?.[path]
   if (given !== undefined) return given
   if (route.startsWith('list/')) {
     const name = route.slice('list/'.length) as keyof Lists
     const kind = KINDS[name] as unknown as ListKind<AnyRow>
     query.delete('position')
-    const asked = queryOf(kind, query)
-    if (typeof asked === 'string') return new Refused(400, asked)
-    return pageOfRows(kind, known[name] ?? [], asked)
+    const requested = queryOf(kind, query)
+    if (typeof requested === 'string') return new Refused(400, requested)
+    return pageOfRows(kind, server[name] ?? [], requested)
   }
-  const file = known.files?.[`${query.get('agent_id') ?? ''}:${query.get('path')}`]
-  if (route !== 'files/read' || file === undefined) return SILENCE
+  const file = server.files?.[`${query.get('agent_id') ?? ''}:${query.get('path')}`]
+  if (route !== 'files/read' || file === undefined) return NO_RESPONSE
   const offset = Number(query.get('offset'))
   if (offset < 0) return { offset: file.length, data: '' }
   return { offset, data: file.slice(offset, offset + Number(query.get('length'))) }
 }
 
 async function replyWith(answer: unknown): Promise<Reply> {
-  if (answer === SILENCE) return new Promise(() => {})
+  if (answer === NO_RESPONSE) return new Promise(() => {})
   return answer instanceof Refused ? reply(answer.status, answer.text) : reply(200, answer)
 }
 
 /** Opens the dashboard, or the page of a scheduler, at an address. Every change is accepted. */
 export async function visit(
   url: string,
-  known: Known = {},
+  server: ServerData = {},
   scheduler?: Awaited<ReturnType<typeof pageFrom>>,
 ) {
-  const world = Object.assign(new VirtualWorld(), scheduler && { peer: 'scheduler' })
-  world.answer = (path, headers) => replyWith(headers === POSTED ? '' : answerOf(known, path))
-  const page = new PageWindow(world, url, scheduler)
+  const env = Object.assign(new FakeEnv(), scheduler && { peer: 'scheduler' })
+  env.answer = (path, headers) => replyWith(headers === POSTED ? '' : answerOf(server, path))
+  const page = new PageWindow(env, url, scheduler)
   await page.pass()
-  return { page, world, known }
+  return { page, env, server }
 }
 
 export const amounts = (cpus = 0, gpus = 0, mem = 0, disk = 0): ListedAmounts => ({

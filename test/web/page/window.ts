@@ -3,13 +3,13 @@
 import { resolve } from 'node:path'
 import { compileFunction } from 'node:vm'
 import { build } from 'esbuild'
-import { InputElement, PageDocument, PageElement, Target } from './elements.ts'
-import type { ClusterState } from '../canned.ts'
+import { InputElement, PageDocument, PageElement, Target } from './fake-dom.ts'
+import type { ClusterState } from '../fixtures.ts'
 import { listAnswer } from '../lists.ts'
-import { type Answer, reply, VirtualWorld } from './virtual-world.ts'
+import { type Answer, reply, FakeEnv } from './fake-env.ts'
 
 const GLOBALS = [
-  ...['world', 'window', 'document', 'location', 'history', 'navigator'],
+  ...['env', 'window', 'document', 'location', 'history', 'navigator'],
   ...[
     'HTMLElement',
     'HTMLInputElement',
@@ -20,7 +20,7 @@ const GLOBALS = [
   ],
 ]
 
-/** Builds a page, whose code finds `world` and a window around it. */
+/** Builds a page, whose code finds `env` and a window around it. */
 export async function pageFrom(contents: string) {
   const built = await build({
     stdin: { resolveDir: resolve('src/web/page'), loader: 'tsx', contents },
@@ -39,7 +39,7 @@ export async function pageFrom(contents: string) {
 const dashboard = await pageFrom(`
   import { render } from 'preact'
   import { App } from './app.tsx'
-  render(<App world={world} host="here:5050" />, document.body)
+  render(<App env={env} host="here:5050" />, document.body)
 `)
 
 /** Builds the page of a scheduler: `schedulerPage('JOBS', 'jobs')`. */
@@ -48,7 +48,7 @@ export const schedulerPage = (name: string, folder: string) =>
     import { render } from 'preact'
     import { Frame } from './schedulers/frame.tsx'
     import { ${name} } from './schedulers/${folder}/pages.tsx'
-    render(<Frame world={world} host="here:8080" pages={${name}} />, document.body)
+    render(<Frame env={env} host="here:8080" pages={${name}} />, document.body)
   `)
 
 interface Entry {
@@ -64,20 +64,20 @@ export class PageWindow extends Target {
     clipboard: { writeText: async (text: string) => void this.copied.push(text) },
   }
   scrollY = 0
-  readonly #world: VirtualWorld
+  readonly #env: FakeEnv
   readonly #entries: Entry[]
   #at = 0
 
-  constructor(world: VirtualWorld, url = '#/', start = dashboard) {
+  constructor(env: FakeEnv, url = '#/', start = dashboard) {
     super()
-    this.#world = world
+    this.#env = env
     this.#entries = [{ url, state: null }]
     this.document.parentNode = this
-    const timer = (fn: () => void, ms = 0) => world.delay(ms, fn)
+    const timer = (fn: () => void, ms = 0) => env.delay(ms, fn)
     const cancel = (one?: { cancel(): void }) => one?.cancel()
     const { document, location, history, navigator } = this
     start(
-      ...[world, this, document, location, history, navigator],
+      ...[env, this, document, location, history, navigator],
       ...[PageElement, InputElement, timer, cancel, timer, cancel],
     )
   }
@@ -112,7 +112,7 @@ export class PageWindow extends Target {
 
   /** Lets all happen that is due after `ms`. */
   pass(ms = 0): Promise<void> {
-    return this.#world.advance(ms)
+    return this.#env.advance(ms)
   }
 
   /** Follows a link within the page. */
@@ -209,16 +209,16 @@ export async function open(
   others: readonly (readonly [string, unknown])[] = [],
   answer?: Answer,
 ) {
-  const world = new VirtualWorld()
+  const env = new FakeEnv()
   const master: Master = { state, others: new Map(others), answer }
-  world.answer = async (path, headers) => {
+  env.answer = async (path, headers) => {
     if (master.answer) return master.answer(path, headers)
     const found = master.others.get(path) ?? listAnswer(master.state, path)
     return found === undefined ? reply(404, 'none') : reply(200, found)
   }
-  const page = new PageWindow(world, url)
+  const page = new PageWindow(env, url)
   await page.pass(100)
-  return { page, master, world }
+  return { page, master, env }
 }
 
 const textOf = (element: PageElement): string =>

@@ -2,19 +2,19 @@
 
 import { type ComponentType, render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { AddressContext, useLocation } from '../address.ts'
-import { Answers } from '../answers.ts'
-import { browserWorld } from '../browser.ts'
-import { Mark } from '../header.tsx'
-import { SkipLink, useSearchKey } from '../keys.tsx'
-import { Ticking } from '../now.tsx'
-import { AnswersContext, useAnswer } from '../use-answer.ts'
-import { useWayBack } from '../way-back.ts'
-import type { World } from '../world.ts'
+import { LocationContext, useLocation } from '../data/location.ts'
+import { QueryCache } from '../data/query-cache.ts'
+import { browserEnv } from '../data/browser.ts'
+import { Mark } from '../components/header.tsx'
+import { SkipLink, useSearchKey } from '../components/keys.tsx'
+import { ClockProvider } from '../components/time.tsx'
+import { QueryCacheContext, useQuery } from '../data/use-query.ts'
+import { useScrollRestoration } from '../components/scroll-restoration.ts'
+import type { BrowserEnv } from '../data/browser-env.ts'
 import { type Cluster, ClusterContext, ClusterLink, nameIn } from './links.tsx'
 
 export interface ViewProps {
-  readonly world: World
+  readonly env: BrowserEnv
 }
 
 export interface Pages<Info> {
@@ -27,35 +27,35 @@ export interface Pages<Info> {
 }
 
 export interface FrameProps<Info> {
-  readonly world: World
+  readonly env: BrowserEnv
   readonly host: string
   readonly pages: Pages<Info>
 }
 
-export function Frame<Info>({ world, host, pages }: FrameProps<Info>) {
-  const address = useLocation()
-  useWayBack(address.hash)
+export function Frame<Info>({ env, host, pages }: FrameProps<Info>) {
+  const hashLocation = useLocation()
+  useScrollRestoration(hashLocation.hash)
   useSearchKey()
-  const { answers, skewMs } = useAnswersWhileSeen(world)
-  const name = nameIn(address.hash)
+  const { cache, skewMs } = useCacheWhileVisible(env)
+  const name = nameIn(hashLocation.hash)
   const title = [name, pages.title, host].filter(Boolean).join(' · ')
   useEffect(() => {
     document.title = title
   }, [title])
   return (
-    <Ticking world={world} skewMs={skewMs}>
-      <AddressContext.Provider value={address}>
-        <AnswersContext.Provider value={answers}>
-          <Body world={world} pages={pages} name={name} />
-        </AnswersContext.Provider>
-      </AddressContext.Provider>
-    </Ticking>
+    <ClockProvider env={env} skewMs={skewMs}>
+      <LocationContext.Provider value={hashLocation}>
+        <QueryCacheContext.Provider value={cache}>
+          <Body env={env} pages={pages} name={name} />
+        </QueryCacheContext.Provider>
+      </LocationContext.Provider>
+    </ClockProvider>
   )
 }
 
-function Body<Info>({ world, pages, name }: Omit<FrameProps<Info>, 'host'> & { name: string }) {
+function Body<Info>({ env, pages, name }: Omit<FrameProps<Info>, 'host'> & { name: string }) {
   const { title, info, clusterOf, List, One } = pages
-  const { value, problem } = useAnswer<Info>(info)
+  const { value, problem } = useQuery<Info>(info)
   return (
     <ClusterContext.Provider value={value ? clusterOf(value) : {}}>
       <SkipLink />
@@ -83,22 +83,22 @@ function Body<Info>({ world, pages, name }: Omit<FrameProps<Info>, 'host'> & { n
         </div>
       )}
       <main id="content" tabIndex={-1} class={problem ? 'stale' : ''}>
-        {name === '' ? <List world={world} /> : <One key={name} world={world} name={name} />}
+        {name === '' ? <List env={env} /> : <One key={name} env={env} name={name} />}
       </main>
     </ClusterContext.Provider>
   )
 }
 
-function useAnswersWhileSeen(world: World) {
+function useCacheWhileVisible(env: BrowserEnv) {
   const [skewMs, setSkewMs] = useState(0)
-  const [answers] = useState(() => new Answers(world, setSkewMs))
+  const [cache] = useState(() => new QueryCache(env, setSkewMs))
   useEffect(() => {
-    const follow = () => answers.rest(document.hidden)
+    const follow = () => cache.setPaused(document.hidden)
     follow()
     document.addEventListener('visibilitychange', follow)
     return () => document.removeEventListener('visibilitychange', follow)
-  }, [answers])
-  return { answers, skewMs }
+  }, [cache])
+  return { cache, skewMs }
 }
 
 /** Renders a scheduler's page into the document. */
@@ -106,6 +106,6 @@ export function show<Info>(pages: Pages<Info>): void {
   const root = document.getElementById('app')
   if (!root) return
   root.textContent = ''
-  const world = { ...browserWorld, peer: 'scheduler' }
-  render(<Frame world={world} host={location.host} pages={pages} />, root)
+  const env = { ...browserEnv, peer: 'scheduler' }
+  render(<Frame env={env} host={location.host} pages={pages} />, root)
 }

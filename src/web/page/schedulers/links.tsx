@@ -2,9 +2,9 @@
 
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
-import { withoutQuery } from '../address.ts'
-import { shortId } from '../format.ts'
-import { decode, frameworkHref, taskHref } from '../routes.ts'
+import { withoutQuery } from '../data/location.ts'
+import { shortId } from '../data/format.ts'
+import { decode, frameworkHref, taskHref } from '../data/routes.ts'
 
 /** The name is encoded, since it may contain slashes and is untrusted text. */
 export const hrefOf = (name: string): string => `#/${encodeURIComponent(name)}`

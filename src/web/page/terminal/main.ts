@@ -3,28 +3,28 @@
 import { FitAddon } from '@xterm/addon-fit'
 import { Terminal } from '@xterm/xterm'
 import { addressText } from '../../../lists/address.ts'
-import { whyNot } from '../act.ts'
-import { browserWorld } from '../browser.ts'
-import { parseRoute, taskHref } from '../routes.ts'
-import type { TaskAnswer } from '../task-page.tsx'
+import { errorMessage } from '../data/actions.ts'
+import { browserEnv } from '../data/browser.ts'
+import { parseRoute, taskHref } from '../data/routes.ts'
+import type { TaskResponse } from '../pages/task-page.tsx'
 import { bytesOf, linesOf } from './lines.ts'
-import { Neighbours } from './neighbours.ts'
+import { TerminalLimit } from './terminal-limit.ts'
 import { DARK, LIGHT } from './themes.ts'
-import { Typing } from './typing.ts'
+import { InputQueue } from './input-queue.ts'
 
 const NARROW_PX = 600
 /**
  * Displayed output is acknowledged in steps of this size. The master sends at most 128 KiB ahead,
  * so Ctrl-C takes effect quickly even if a program floods the terminal.
  */
-const TELL_AFTER = 32 * 1024
+const ACK_BYTES = 32 * 1024
 
 const element = (id: string): HTMLElement => document.getElementById(id)!
-const [link, said, button, screen] = ['task', 'status', 'open', 'screen'].map(element)
+const [link, statusLine, button, screen] = ['task', 'status', 'open', 'screen'].map(element)
 
 const route = parseRoute(location.hash)
 const { frameworkId, taskId } = route.page === 'task' ? route : { frameworkId: '', taskId: '' }
-const neighbours = new Neighbours()
+const limit = new TerminalLimit()
 
 const dark = matchMedia('(prefers-color-scheme: dark)')
 const theme = () => (dark.matches ? DARK : LIGHT)
@@ -43,56 +43,56 @@ const fit = new FitAddon()
 let open: string | undefined
 let isUsed = false
 
-const typing = new Typing(
-  async (text, facts) => {
+const input = new InputQueue(
+  async (text, metadata) => {
     if (open === undefined) return undefined
     const query = new URLSearchParams({ terminal: open })
-    for (const [name, value] of Object.entries(facts)) query.set(name, String(value))
+    for (const [name, value] of Object.entries(metadata)) query.set(name, String(value))
     try {
-      const reply = await browserWorld.post(`terminal/input?${query}`, 'text/plain', text)
+      const reply = await browserEnv.post(`terminal/input?${query}`, 'text/plain', text)
       if (reply.status === 204 || open === undefined) return undefined
-      return whyNot(reply, (await reply.text()).trim())
+      return errorMessage(reply, (await reply.text()).trim())
     } catch {
       return 'The master is not responding. Your input may have been lost.'
     }
   },
-  why => say(why),
+  reason => showStatus(reason),
 )
 
-function say(text: string, isOver = false): void {
-  said!.textContent = text
-  said!.classList.toggle('over', isOver)
+function showStatus(text: string, isOver = false): void {
+  statusLine!.textContent = text
+  statusLine!.classList.toggle('over', isOver)
 }
 
 /** Runs a shell until it exits. Returns why it exited or failed to start. */
 async function run(): Promise<string> {
-  if (!(await neighbours.hasRoom())) {
+  if (!(await limit.hasRoom())) {
     return 'This browser already has four terminals open on this master. Close one first.'
   }
   const { rows, cols } = terminal
-  const wanted = { framework: frameworkId, task: taskId, rows: `${rows}`, columns: `${cols}` }
+  const parameters = { framework: frameworkId, task: taskId, rows: `${rows}`, columns: `${cols}` }
   const response = await fetch('terminal', {
     method: 'POST',
     headers: { 'X-Requested-With': 'mesos' },
-    body: new URLSearchParams(wanted),
+    body: new URLSearchParams(parameters),
     redirect: 'manual',
   })
   const { status, headers, body } = response
   if (status !== 200 || !body) {
     const challenge = headers.get('WWW-Authenticate') ?? ''
-    return whyNot({ status, challenge }, (await response.text()).trim())
+    return errorMessage({ status, challenge }, (await response.text()).trim())
   }
   let shown = 0
-  let told = 0
+  let acknowledged = 0
   for await (const { terminal: name, data, end } of linesOf(body)) {
-    if (name !== undefined) begin(name)
+    if (name !== undefined) onOpened(name)
     if (data !== undefined) {
       await new Promise<void>(resolve => terminal.write(bytesOf(data), resolve))
       shown += data.length
     }
-    if (shown - told >= TELL_AFTER) {
-      told = shown
-      typing.tell({ shown })
+    if (shown - acknowledged >= ACK_BYTES) {
+      acknowledged = shown
+      input.report({ shown })
     }
     if (end !== undefined) return end
   }
@@ -101,24 +101,26 @@ async function run(): Promise<string> {
 
 const LOST = 'The connection to the master was lost, which closed the shell.'
 
-function begin(name: string): void {
+function onOpened(name: string): void {
   open = name
-  neighbours.isOpen = true
-  say('')
+  limit.isOpen = true
+  showStatus('')
   terminal.focus()
   // The window may have been resized while the shell was starting.
-  typing.tell({ rows: terminal.rows, columns: terminal.cols, shown: 0 })
+  input.report({ rows: terminal.rows, columns: terminal.cols, shown: 0 })
 }
 
 async function start(): Promise<void> {
   button!.hidden = true
   isUsed = false
-  say('Opening a shell…')
+  showStatus('Opening a shell…')
   terminal.reset()
-  const why = await run().catch(() => (open === undefined ? 'The master is not responding.' : LOST))
+  const reason = await run().catch(() =>
+    open === undefined ? 'The master is not responding.' : LOST,
+  )
   open = undefined
-  neighbours.isOpen = false
-  say(why, true)
+  limit.isOpen = false
+  showStatus(reason, true)
   button!.textContent = 'Open another shell'
   button!.hidden = false
   button!.focus()
@@ -130,9 +132,9 @@ async function describe(): Promise<void> {
   link!.setAttribute('href', `./${taskHref(frameworkId, taskId)}`)
   document.title = `${taskId} · Terminal · Mesos`
   const query = new URLSearchParams({ framework: frameworkId, task: taskId })
-  const reply = await browserWorld.get(`task?${query}`)
+  const reply = await browserEnv.get(`task?${query}`)
   if (reply.status !== 200) return
-  const { task, ...host } = (await reply.json()) as TaskAnswer
+  const { task, ...host } = (await reply.json()) as TaskResponse
   const name = task.name || taskId
   const address = addressText(host)
   link!.textContent = address === '' ? name : `${name} on ${address}`
@@ -146,9 +148,9 @@ fit.fit()
 terminal.onData(text => {
   if (open === undefined) return
   isUsed = true
-  typing.type(text)
+  input.type(text)
 })
-terminal.onResize(({ rows, cols }) => open !== undefined && typing.tell({ rows, columns: cols }))
+terminal.onResize(({ rows, cols }) => open !== undefined && input.report({ rows, columns: cols }))
 new ResizeObserver(() => fit.fit()).observe(screen!)
 dark.addEventListener('change', () => (terminal.options.theme = theme()))
 button!.addEventListener('click', () => void start())
@@ -162,6 +164,6 @@ void describe().catch(() => {})
 // A link from another site must not start a shell by itself.
 if (document.referrer.startsWith(`${location.origin}/`)) void start()
 else {
-  say('')
+  showStatus('')
   button!.hidden = false
 }

@@ -4,8 +4,8 @@ import { resolve } from 'node:path'
 import { compileFunction } from 'node:vm'
 import { build, type Plugin } from 'esbuild'
 import t from 'tap'
-import { PageDocument, PageElement, Target } from '../elements.ts'
-import { VirtualWorld } from '../virtual-world.ts'
+import { PageDocument, PageElement, Target } from '../fake-dom.ts'
+import { FakeEnv } from '../fake-env.ts'
 
 /** Puts the test's own class `Screen` in the place of Xterm, which draws on a real screen. */
 const screens: Plugin = {
@@ -42,7 +42,7 @@ interface Unusual {
   readonly hash?: string
   readonly width?: number
   /** Number of other terminals that are open in this browser. */
-  readonly neighbours?: number
+  readonly otherTerminals?: number
   readonly task?: Response
 }
 
@@ -53,7 +53,7 @@ interface Options {
 }
 
 async function open(referrer: string, refused?: Response, unusual: Unusual = {}) {
-  const world = new VirtualWorld()
+  const env = new FakeEnv()
   const window = new Target()
   const sent: Sent[] = []
   const shown = { text: '', type: (_text: string) => {}, resize: (_size: object) => {} }
@@ -103,7 +103,7 @@ async function open(referrer: string, refused?: Response, unusual: Unusual = {})
     return path === 'terminal' ? (refused ?? new Response(body)) : master.input()
   }
   const document = Object.assign(new PageDocument(), { referrer, documentElement: null })
-  const [link, said, button] = ['task', 'status', 'open', 'screen'].map(id => {
+  const [link, status, button] = ['task', 'status', 'open', 'screen'].map(id => {
     const element = new PageElement(document, id === 'open' ? 'button' : 'p')
     element.setAttribute('id', id)
     document.body.append(element)
@@ -121,8 +121,8 @@ async function open(referrer: string, refused?: Response, unusual: Unusual = {})
     }
     postMessage(what: string) {
       browser.told.push(what)
-      for (let i = 0; what === 'who?' && i < (unusual.neighbours ?? 0); i++) {
-        world.delay(10, () => browser.hear('here'))
+      for (let i = 0; what === 'who?' && i < (unusual.otherTerminals ?? 0); i++) {
+        env.delay(10, () => browser.hear('here'))
       }
     }
   }
@@ -135,7 +135,7 @@ async function open(referrer: string, refused?: Response, unusual: Unusual = {})
   start(
     ...[document, location, Screen, fetch],
     ...[
-      (fn: () => void, ms: number) => world.delay(ms, fn),
+      (fn: () => void, ms: number) => env.delay(ms, fn),
       (one?: { cancel(): void }) => one?.cancel(),
     ],
     ...[() => browser.dark, () => ({ getPropertyValue: () => '' }), unusual.width ?? 1000],
@@ -143,7 +143,7 @@ async function open(referrer: string, refused?: Response, unusual: Unusual = {})
     window.addEventListener.bind(window),
   )
   const pass = async () => {
-    for (let i = 0; i < 5; i++) await world.advance(100)
+    for (let i = 0; i < 5; i++) await env.advance(100)
   }
   await pass()
   const tell = async (line: object) => {
@@ -159,7 +159,7 @@ async function open(referrer: string, refused?: Response, unusual: Unusual = {})
     sent,
     shown,
     link: link!,
-    said: said!,
+    status: status!,
     button: button!,
     isOffered,
     pass,
@@ -172,12 +172,12 @@ const OWN = 'http://m1:5050/'
 
 t.test('a shell from its start to its end', async t => {
   const page = await open(OWN)
-  const { sent, shown, said, window, tell, pass } = page
+  const { sent, shown, status, window, tell, pass } = page
   t.strictSame(
     [page.link.textContent, page.link.getAttribute('href'), page.document.title],
     ['web on node-0:5051', './#/tasks/F/T', 'web · Terminal · Mesos'],
   )
-  t.strictSame([said.textContent, page.isOffered()], ['Opening a shell…', false])
+  t.strictSame([status.textContent, page.isOffered()], ['Opening a shell…', false])
   t.strictSame(sent.splice(0), [
     { path: 'terminal', body: 'framework=F&task=T&rows=24&columns=80' },
   ])
@@ -187,7 +187,7 @@ t.test('a shell from its start to its end', async t => {
   t.strictSame(sent, [])
 
   await tell({ terminal: 'N' })
-  t.equal(said.textContent, '')
+  t.equal(status.textContent, '')
   t.strictSame(sent.splice(0), [
     { path: 'terminal/input?terminal=N&rows=24&columns=80&shown=0', body: '' },
   ])
@@ -212,7 +212,7 @@ t.test('a shell from its start to its end', async t => {
 
   await tell({ end: 'The shell has ended.' })
   t.strictSame(
-    [said.textContent, page.isOffered(), page.button.textContent],
+    [status.textContent, page.isOffered(), page.button.textContent],
     ['The shell has ended.', true, 'Open another shell'],
   )
   t.equal(page.document.activeElement, page.button)
@@ -225,7 +225,7 @@ t.test('a shell from its start to its end', async t => {
 t.test('a link on a page of others opens nothing by itself', async t => {
   for (const referrer of ['', 'http://m1:50500/', 'http://other/']) {
     const page = await open(referrer)
-    t.strictSame([page.sent, page.isOffered(), page.said.textContent], [[], true, ''], referrer)
+    t.strictSame([page.sent, page.isOffered(), page.status.textContent], [[], true, ''], referrer)
     page.button.dispatch('click')
     await page.pass()
     t.equal(page.sent.length, 1)
@@ -234,46 +234,46 @@ t.test('a link on a page of others opens nothing by itself', async t => {
 
 t.test('without a shell, or without its end, the page says why', async t => {
   const refused = await open(OWN, new Response('It has ended.\n', { status: 409 }))
-  t.strictSame([refused.said.textContent, refused.isOffered()], ['It has ended.', true])
+  t.strictSame([refused.status.textContent, refused.isOffered()], ['It has ended.', true])
   const lost = await open(OWN)
   await lost.tell({ terminal: 'N' })
   lost.answer.close()
   await lost.pass()
   t.match(
-    lost.said.textContent,
+    lost.status.textContent,
     /^The connection to the master was lost, which closed the shell\.$/,
   )
   const silent = await open(OWN)
   silent.answer.error(new Error('reset'))
   await silent.pass()
-  t.equal(silent.said.textContent, 'The master is not responding.')
+  t.equal(silent.status.textContent, 'The master is not responding.')
 })
 
 t.test(
   'the request for a shell says that it comes from the page, and a refusal what is missing',
   async t => {
     const headers = { 'WWW-Authenticate': 'Basic realm="master"' }
-    const { said, master } = await open(OWN, new Response('', { status: 401, headers }))
+    const { status, master } = await open(OWN, new Response('', { status: 401, headers }))
     t.match(master.requests.find(([path]) => path === 'terminal')![1], {
       method: 'POST',
       headers: { 'X-Requested-With': 'mesos' },
       redirect: 'manual',
     })
-    t.match(said.textContent, /^This action requires a valid operator name/)
-    t.equal(said.getAttribute('class'), 'over')
+    t.match(status.textContent, /^This action requires a valid operator name/)
+    t.equal(status.getAttribute('class'), 'over')
     const empty = await open(OWN, new Response(null))
-    t.equal(empty.said.textContent, 'The master responded with HTTP 200. Nothing was changed.')
+    t.equal(empty.status.textContent, 'The master responded with HTTP 200. Nothing was changed.')
   },
 )
 
 t.test('input that does not arrive is reported while the shell lives', async t => {
-  const { said, master, shown, tell, pass, answer } = await open(OWN)
+  const { status, master, shown, tell, pass, answer } = await open(OWN)
   await tell({ terminal: 'N' })
   const after = async (input: () => Promise<Response>) => {
     master.input = input
     shown.type('a')
     await pass()
-    return [said.textContent, said.getAttribute('class')]
+    return [status.textContent, status.getAttribute('class')]
   }
   t.strictSame(await after(async () => new Response('Too much.\n', { status: 413 })), [
     'Too much.',
@@ -291,11 +291,11 @@ t.test('input that does not arrive is reported while the shell lives', async t =
   shown.type('b')
   answer.error(new Error('reset'))
   await pass()
-  const asked = master.requests.length
+  const requested = master.requests.length
   refuse()
   await pass()
-  t.match(said.textContent, /^The connection to the master was lost/, 'the end says more')
-  t.equal(master.requests.length, asked, 'nothing is sent to a shell that has ended')
+  t.match(status.textContent, /^The connection to the master was lost/, 'the end says more')
+  t.equal(master.requests.length, requested, 'nothing is sent to a shell that has ended')
 })
 
 t.test('the master hears of each 32 KiB that have been shown', async t => {
@@ -309,10 +309,10 @@ t.test('the master hears of each 32 KiB that have been shown', async t => {
 })
 
 t.test('a browser opens four terminals of a master, and no more', async t => {
-  const fifth = await open(OWN, undefined, { neighbours: 4 })
-  t.match(fifth.said.textContent, /^This browser already has four terminals/)
+  const fifth = await open(OWN, undefined, { otherTerminals: 4 })
+  t.match(fifth.status.textContent, /^This browser already has four terminals/)
   t.strictSame(fifth.sent, [])
-  const { browser, sent, tell } = await open(OWN, undefined, { neighbours: 3 })
+  const { browser, sent, tell } = await open(OWN, undefined, { otherTerminals: 3 })
   t.equal(sent.length, 1)
   const answerTo = (message: string) => {
     browser.told.length = 0

@@ -1,33 +1,33 @@
 // The page of one job: its schedule and recent runs.
 
-import { ActButton } from '../../act-button.tsx'
-import { type Column, DataTable } from '../../data-table.tsx'
-import { Fact } from '../../header.tsx'
-import { Ago } from '../../now.tsx'
-import { Badge } from '../../state-badge.tsx'
-import { useAnswer } from '../../use-answer.ts'
+import { ActionButton } from '../../components/confirm-dialog.tsx'
+import { type Column, DataTable } from '../../components/data-table.tsx'
+import { Fact } from '../../components/header.tsx'
+import { Ago } from '../../components/time.tsx'
+import { Badge } from '../../components/state-badge.tsx'
+import { useQuery } from '../../data/use-query.ts'
 import type { ViewProps } from '../frame.tsx'
 import { TaskLink } from '../links.tsx'
-import { isRunning, jobPath, RESULTS, type Run, stateOf, type Summary, UNKNOWN } from './answers.ts'
+import { isRunning, jobPath, RESULTS, type Run, stateOf, type Summary, UNKNOWN } from './model.ts'
 import { NextRun, SUMMARY, When } from './list.tsx'
-import { killing, running, switching } from './questions.tsx'
+import { confirmKill, confirmRun, confirmToggle } from './confirmations.tsx'
 
 interface Definition {
   readonly command: string
 }
 
 /** Formats `2026-03-29T03:15:00.000+02:00` as `2026-03-29 03:15 +02:00`, in the job's time zone. */
-const readingOf = (time: string): string =>
+const formatLocalTime = (time: string): string =>
   `${time.slice(0, 16).replace('T', ' ')} ${time.slice(23)}`
 
-export function JobPage({ world, name }: ViewProps & { readonly name: string }) {
-  const { value, problem } = useAnswer<Summary>(SUMMARY)
+export function JobPage({ env, name }: ViewProps & { readonly name: string }) {
+  const { value, problem } = useQuery<Summary>(SUMMARY)
   const job = value?.jobs.find(one => one.name === name)
-  const { value: definition } = useAnswer<Definition>(job && jobPath(name))
-  const { value: runs } = useAnswer<readonly Run[]>(
+  const { value: definition } = useQuery<Definition>(job && jobPath(name))
+  const { value: runs } = useQuery<readonly Run[]>(
     job && `v1/scheduler/job/history/${encodeURIComponent(name)}`,
   )
-  const { value: coming = [] } = useAnswer<readonly string[]>(
+  const { value: upcoming = [] } = useQuery<readonly string[]>(
     job && `v1/scheduler/job/next/${encodeURIComponent(name)}?count=4`,
   )
   if (!job) {
@@ -48,13 +48,17 @@ export function JobPage({ world, name }: ViewProps & { readonly name: string }) 
           {name} <Badge {...stateOf(job)} />
         </h1>
         <div class="actions">
-          {!job.disabled && <ActButton world={world} title="Run now" ask={() => running(job)} />}
-          {isRunning(job) && <ActButton world={world} title="Kill" ask={() => killing(job)} />}
+          {!job.disabled && (
+            <ActionButton env={env} title="Run now" confirm={() => confirmRun(job)} />
+          )}
+          {isRunning(job) && (
+            <ActionButton env={env} title="Kill" confirm={() => confirmKill(job)} />
+          )}
           {definition && (
-            <ActButton
-              world={world}
+            <ActionButton
+              env={env}
               title={job.disabled ? 'Enable' : 'Disable'}
-              ask={() => switching(job, definition)}
+              confirm={() => confirmToggle(job, definition)}
             />
           )}
         </div>
@@ -74,7 +78,9 @@ export function JobPage({ world, name }: ViewProps & { readonly name: string }) 
         <Fact name="Schedule">
           <When job={job} />
         </Fact>
-        {coming.length > 0 && <Fact name="Upcoming runs">{coming.map(readingOf).join(', ')}</Fact>}
+        {upcoming.length > 0 && (
+          <Fact name="Upcoming runs">{upcoming.map(formatLocalTime).join(', ')}</Fact>
+        )}
       </dl>
       <DataTable
         title="Runs"

@@ -1,11 +1,11 @@
 // The list of jobs, with their last result, next run and pending reason.
 
-import { type Column, DataTable } from '../../data-table.tsx'
-import { Due } from '../../now.tsx'
-import { Badge } from '../../state-badge.tsx'
-import { useAnswer } from '../../use-answer.ts'
+import { type Column, DataTable } from '../../components/data-table.tsx'
+import { Due } from '../../components/time.tsx'
+import { Badge } from '../../components/state-badge.tsx'
+import { useQuery } from '../../data/use-query.ts'
 import { hrefOf } from '../links.tsx'
-import { type JobSummary, RESULTS, stateOf, type Summary, UNKNOWN } from './answers.ts'
+import { type JobSummary, RESULTS, stateOf, type Summary, UNKNOWN } from './model.ts'
 
 const nextMs = ({ nextRun }: JobSummary) => (nextRun ? Date.parse(nextRun) : undefined)
 
@@ -62,7 +62,7 @@ const keyOf = ({ name }: JobSummary) => name
 const textOf = (job: JobSummary) => `${job.name} ${stateOf(job).text} ${job.status}`
 
 export function JobList() {
-  const { value, problem } = useAnswer<Summary>(SUMMARY)
+  const { value, problem } = useQuery<Summary>(SUMMARY)
   if (!value) return <p class="empty">{problem?.text ?? 'Loading…'}</p>
   return (
     <>
@@ -76,7 +76,7 @@ export function JobList() {
         initialSort={{ title: 'Name', descending: false }}
         empty={
           <>
-            No jobs yet. Add one: <code>{firstSteps()}</code>
+            No jobs yet. Add one: <code>{exampleCommand()}</code>
           </>
         }
       />
@@ -86,5 +86,5 @@ export function JobList() {
 
 export const SUMMARY = 'v1/scheduler/jobs/summary'
 
-const firstSteps = () =>
+const exampleCommand = () =>
   `curl -H 'Content-Type: application/json' http://${location.host}/v1/scheduler/iso8601 -d '{"name":"cleanup","schedule":"15 2 * * *","command":"cleanup.sh"}'`

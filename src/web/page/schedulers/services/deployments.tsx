@@ -1,16 +1,16 @@
 // The running deployments, each with a button that rolls it back.
 
-import { ActButton } from '../../act-button.tsx'
-import { type Column, DataTable } from '../../data-table.tsx'
-import { stateName } from '../../format.ts'
-import { Ago } from '../../now.tsx'
-import { useAnswer } from '../../use-answer.ts'
-import type { World } from '../../world.ts'
+import { ActionButton } from '../../components/confirm-dialog.tsx'
+import { type Column, DataTable } from '../../components/data-table.tsx'
+import { stateName } from '../../data/format.ts'
+import { Ago } from '../../components/time.tsx'
+import { useQuery } from '../../data/use-query.ts'
+import type { BrowserEnv } from '../../data/browser-env.ts'
 import { hrefOf } from '../links.tsx'
-import type { Deployment } from './answers.ts'
-import { rollingBack } from './questions.tsx'
+import type { Deployment } from './model.ts'
+import { confirmRollback } from './confirmations.tsx'
 
-const columnsFor = (world: World): readonly Column<Deployment>[] => [
+const columnsFor = (env: BrowserEnv): readonly Column<Deployment>[] => [
   {
     title: 'Services',
     cell: row => (
@@ -48,7 +48,7 @@ const columnsFor = (world: World): readonly Column<Deployment>[] => [
   },
   {
     title: 'Rollback',
-    cell: row => <ActButton world={world} title="Roll back" ask={() => rollingBack(row)} />,
+    cell: row => <ActionButton env={env} title="Roll back" confirm={() => confirmRollback(row)} />,
     card: 'line',
   },
 ]
@@ -61,15 +61,15 @@ const keyOf = ({ id }: Deployment) => id
 const textOf = ({ affectedApps }: Deployment) => affectedApps.join(' ')
 
 /** `of`: the id of a service. Without it, all deployments are shown. */
-export function Deployments({ world, of }: { readonly world: World; readonly of?: string }) {
-  const { value = [] } = useAnswer<readonly Deployment[]>('v2/deployments')
+export function Deployments({ env, of }: { readonly env: BrowserEnv; readonly of?: string }) {
+  const { value = [] } = useQuery<readonly Deployment[]>('v2/deployments')
   const rows = of === undefined ? value : value.filter(one => one.affectedApps.includes(of))
   if (rows.length === 0) return null
   return (
     <DataTable
       title="Deployments"
       rows={rows}
-      columns={columnsFor(world)}
+      columns={columnsFor(env)}
       keyOf={keyOf}
       textOf={textOf}
       initialSort={{ title: 'Started', descending: true }}

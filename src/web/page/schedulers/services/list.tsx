@@ -1,14 +1,14 @@
 // The list of services, with their instance counts and pending reasons.
 
 import { useRef } from 'preact/hooks'
-import { type Column, DataTable } from '../../data-table.tsx'
-import { formatCpus, formatMegabytes, formatNumber, plural } from '../../format.ts'
-import { Ago } from '../../now.tsx'
-import { Badge } from '../../state-badge.tsx'
-import { useAnswer } from '../../use-answer.ts'
+import { type Column, DataTable } from '../../components/data-table.tsx'
+import { formatCpus, formatMegabytes, formatNumber, plural } from '../../data/format.ts'
+import { Ago } from '../../components/time.tsx'
+import { Badge } from '../../components/state-badge.tsx'
+import { useQuery } from '../../data/use-query.ts'
 import type { ViewProps } from '../frame.tsx'
 import { hrefOf } from '../links.tsx'
-import { type App, outdatedVersions, programOf, stateOf } from './answers.ts'
+import { type App, outdatedVersions, programOf, stateOf } from './model.ts'
 import { Deployments } from './deployments.tsx'
 
 const failedMs = ({ lastTaskFailure: last }: App) => (last ? Date.parse(last.timestamp) : undefined)
@@ -106,20 +106,21 @@ const textOf = (app: App) => `${app.id} ${programOf(app)} ${stateOf(app).text}`
  * The scheduler serializes all definitions for each response, so the polling interval grows with
  * their number: 5 s for 1,000 services.
  */
-const pauseMs = (services: number): number => 1000 * Math.min(Math.max(1, services / 200), 10)
+const pollIntervalMs = (services: number): number =>
+  1000 * Math.min(Math.max(1, services / 200), 10)
 
-export function ServiceList({ world }: ViewProps) {
+export function ServiceList({ env }: ViewProps) {
   const count = useRef(0)
-  const { value, problem } = useAnswer<{ readonly apps: readonly App[] }>(
+  const { value, problem } = useQuery<{ readonly apps: readonly App[] }>(
     'v2/apps?embed=apps.lastTaskFailure&embed=apps.status',
-    pauseMs(count.current),
+    pollIntervalMs(count.current),
   )
   count.current = value?.apps.length ?? 0
   if (!value) return <p class="empty">{problem?.text ?? 'Loading…'}</p>
   return (
     <>
       <h1 class="visually-hidden">Services</h1>
-      <Deployments world={world} />
+      <Deployments env={env} />
       <DataTable
         title="Services"
         rows={value.apps}
@@ -129,7 +130,7 @@ export function ServiceList({ world }: ViewProps) {
         initialSort={{ title: 'Name', descending: false }}
         empty={
           <>
-            No services yet. Start one: <code>{firstSteps()}</code>
+            No services yet. Start one: <code>{exampleCommand()}</code>
           </>
         }
       />
@@ -137,5 +138,5 @@ export function ServiceList({ world }: ViewProps) {
   )
 }
 
-const firstSteps = () =>
+const exampleCommand = () =>
   `curl -H 'Content-Type: application/json' http://${location.host}/v2/apps -d '{"id":"/web","cmd":"python3 -m http.server $PORT","cpus":0.1,"mem":32}'`

@@ -1,8 +1,8 @@
 // The ports of a service. Each has a container port, a host port, and a service port for load
 // balancers.
 
-import { type Column, DataTable } from '../../data-table.tsx'
-import type { App, PortRow } from './answers.ts'
+import { type Column, DataTable } from '../../components/data-table.tsx'
+import type { App, PortRow } from './model.ts'
 
 const COLUMNS: readonly Column<PortRow>[] = [
   { title: 'Port', cell: row => row.name ?? row.variable, value: row => row.variable, card: 'top' },

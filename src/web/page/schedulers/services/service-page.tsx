@@ -1,13 +1,13 @@
 // The page of one service: its pending reason, instances, ports and versions.
 
-import { ActButton } from '../../act-button.tsx'
-import { type Column, DataTable } from '../../data-table.tsx'
-import { formatCpus, formatMegabytes, formatNumber } from '../../format.ts'
-import { Fact } from '../../header.tsx'
-import { Ago } from '../../now.tsx'
-import { Badge, StateBadge } from '../../state-badge.tsx'
-import { useAnswer } from '../../use-answer.ts'
-import type { World } from '../../world.ts'
+import { ActionButton } from '../../components/confirm-dialog.tsx'
+import { type Column, DataTable } from '../../components/data-table.tsx'
+import { formatCpus, formatMegabytes, formatNumber } from '../../data/format.ts'
+import { Fact } from '../../components/header.tsx'
+import { Ago } from '../../components/time.tsx'
+import { Badge, StateBadge } from '../../components/state-badge.tsx'
+import { useQuery } from '../../data/use-query.ts'
+import type { BrowserEnv } from '../../data/browser-env.ts'
 import type { ViewProps } from '../frame.tsx'
 import { TaskLink } from '../links.tsx'
 import {
@@ -18,16 +18,16 @@ import {
   runsEverywhere,
   stateOf,
   type Task,
-} from './answers.ts'
+} from './model.ts'
 import { Deployments } from './deployments.tsx'
 import { Healthy, Outdated } from './list.tsx'
 import { Ports } from './ports.tsx'
-import { moving, removing, restarting, scaling } from './questions.tsx'
+import { confirmRebalance, confirmRemove, confirmRestart, confirmScale } from './confirmations.tsx'
 import { Versions } from './versions.tsx'
 import { WhyWaiting } from './why-waiting.tsx'
 
-export function ServicePage({ world, name }: ViewProps & { readonly name: string }) {
-  const { value, problem } = useAnswer<{ readonly app: App }>(`${pathOf(name)}?embed=app.status`)
+export function ServicePage({ env, name }: ViewProps & { readonly name: string }) {
+  const { value, problem } = useQuery<{ readonly app: App }>(`${pathOf(name)}?embed=app.status`)
   if (problem?.status === 404 || !value) {
     return (
       <p class="empty">
@@ -45,11 +45,11 @@ export function ServicePage({ world, name }: ViewProps & { readonly name: string
         <h1>
           {app.id} <Badge {...stateOf(app)} />
         </h1>
-        <Actions world={world} app={app} />
+        <Actions env={env} app={app} />
       </div>
       <WhyWaiting app={app} />
       <Facts app={app} />
-      <Deployments world={world} of={app.id} />
+      <Deployments env={env} of={app.id} />
       <DataTable
         title="Instances"
         rows={app.tasks ?? []}
@@ -60,20 +60,22 @@ export function ServicePage({ world, name }: ViewProps & { readonly name: string
         empty="No instances are running."
       />
       <Ports app={app} />
-      <Versions world={world} app={app} />
+      <Versions env={env} app={app} />
     </>
   )
 }
 
-const Actions = ({ world, app }: { readonly world: World; readonly app: App }) => (
+const Actions = ({ env, app }: { readonly env: BrowserEnv; readonly app: App }) => (
   <div class="actions">
-    <ActButton world={world} title="Scale" ask={() => scaling(app)} />
+    <ActionButton env={env} title="Scale" confirm={() => confirmScale(app)} />
     {app.instances > 1 && !runsEverywhere(app) && app.deployments.length === 0 && (
-      <ActButton world={world} title="Rebalance" ask={() => moving(app)} />
+      <ActionButton env={env} title="Rebalance" confirm={() => confirmRebalance(app)} />
     )}
-    {app.instances > 0 && <ActButton world={world} title="Restart" ask={() => restarting(app)} />}
+    {app.instances > 0 && (
+      <ActionButton env={env} title="Restart" confirm={() => confirmRestart(app)} />
+    )}
     {/* A leader of an older version has no `status`, and would delete the volumes too. */}
-    {app.status && <ActButton world={world} title="Remove" ask={() => removing(app)} />}
+    {app.status && <ActionButton env={env} title="Remove" confirm={() => confirmRemove(app)} />}
   </div>
 )
 

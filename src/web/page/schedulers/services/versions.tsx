@@ -1,20 +1,20 @@
 // The versions of a service, with buttons that restore an earlier one.
 
 import { useMemo } from 'preact/hooks'
-import { ActButton } from '../../act-button.tsx'
-import { type Column, DataTable } from '../../data-table.tsx'
-import { plural } from '../../format.ts'
-import { Ago } from '../../now.tsx'
-import { useAnswer } from '../../use-answer.ts'
-import type { World } from '../../world.ts'
-import { type App, pathOf, programOf } from './answers.ts'
-import { goingBack } from './questions.tsx'
+import { ActionButton } from '../../components/confirm-dialog.tsx'
+import { type Column, DataTable } from '../../components/data-table.tsx'
+import { plural } from '../../data/format.ts'
+import { Ago } from '../../components/time.tsx'
+import { useQuery } from '../../data/use-query.ts'
+import type { BrowserEnv } from '../../data/browser-env.ts'
+import { type App, pathOf, programOf } from './model.ts'
+import { confirmRestore } from './confirmations.tsx'
 
 /** Polling interval. Long, because a version never changes. */
-const SELDOM_MS = 3_600_000
+const RARE_POLL_MS = 3_600_000
 
 function Summary({ id, version }: { readonly id: string; readonly version: string }) {
-  const { value } = useAnswer<App>(`${pathOf(id)}/versions/${version}`, SELDOM_MS)
+  const { value } = useQuery<App>(`${pathOf(id)}/versions/${version}`, RARE_POLL_MS)
   if (!value) return null
   return (
     <span class="reason">
@@ -23,7 +23,7 @@ function Summary({ id, version }: { readonly id: string; readonly version: strin
   )
 }
 
-const columnsFor = (world: World, app: App): readonly Column<string>[] => [
+const columnsFor = (env: BrowserEnv, app: App): readonly Column<string>[] => [
   {
     title: 'Version',
     kind: 'time',
@@ -41,27 +41,25 @@ const columnsFor = (world: World, app: App): readonly Column<string>[] => [
       version === app.version ? (
         'current'
       ) : (
-        <ActButton world={world} title="Restore" ask={() => goingBack(app, version)} />
+        <ActionButton env={env} title="Restore" confirm={() => confirmRestore(app, version)} />
       ),
     card: 'top',
   },
 ]
 
-const itself = (version: string) => version
+const identity = (version: string) => version
 
-export function Versions({ world, app }: { readonly world: World; readonly app: App }) {
-  const { value } = useAnswer<{ readonly versions: readonly string[] }>(
-    `${pathOf(app.id)}/versions`,
-  )
-  const columns = useMemo(() => columnsFor(world, app), [world, app])
+export function Versions({ env, app }: { readonly env: BrowserEnv; readonly app: App }) {
+  const { value } = useQuery<{ readonly versions: readonly string[] }>(`${pathOf(app.id)}/versions`)
+  const columns = useMemo(() => columnsFor(env, app), [env, app])
   if (!value) return null
   return (
     <DataTable
       title="Versions"
       rows={value.versions}
       columns={columns}
-      keyOf={itself}
-      textOf={itself}
+      keyOf={identity}
+      textOf={identity}
       initialSort={{ title: 'Version', descending: true }}
       empty=""
     />

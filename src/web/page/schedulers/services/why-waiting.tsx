@@ -1,13 +1,13 @@
 // Explains why instances of a service are pending, and why the latest offers were declined.
 
-import { Ago } from '../../now.tsx'
-import { useAnswer } from '../../use-answer.ts'
-import type { App, Queue } from './answers.ts'
+import { Ago } from '../../components/time.tsx'
+import { useQuery } from '../../data/use-query.ts'
+import type { App, Queue } from './model.ts'
 
 const SHOWN = 5
 
 export function WhyWaiting({ app: { id, waitsFor } }: { readonly app: App }) {
-  const { value } = useAnswer<Queue>(waitsFor ? 'v2/queue?embed=lastUnusedOffers' : undefined)
+  const { value } = useQuery<Queue>(waitsFor ? 'v2/queue?embed=lastUnusedOffers' : undefined)
   if (!waitsFor) return null
   const offers = value?.queue.find(({ app }) => app.id === id)?.lastUnusedOffers ?? []
   // The same reason recurs with each offer of an agent. Only the latest occurrence is kept.

@@ -1,0 +1,239 @@
+// The page polls the master's state, and says so when it cannot.
+
+import t from 'tap'
+import { type PollState, Poller } from '../../../../src/web/page/data/poller.ts'
+import { cluster } from '../../fixtures.ts'
+import { reply, unreachable, FakeEnv } from '../fake-env.ts'
+
+function start() {
+  const env = new FakeEnv()
+  const feeds: PollState[] = []
+  const poller = new Poller(env, pollState => feeds.push(pollState))
+  return { env, poller, last: () => feeds.at(-1), kind: () => feeds.at(-1)?.connection.kind }
+}
+
+t.test('asks once a second, and takes no body when nothing changed', async t => {
+  const { env, poller, last } = start()
+  const tags: (string | undefined)[] = []
+  let etag = '"1"'
+  env.answer = async (_path, headers) => {
+    tags.push(headers['If-None-Match'])
+    return headers['If-None-Match'] === etag
+      ? reply(304, '', { etag })
+      : reply(200, cluster({ cluster: etag }), { etag })
+  }
+  poller.start()
+  await env.advance(0)
+  const first = last()
+  t.equal(first?.overview?.cluster, '"1"')
+  await env.advance(2000)
+  t.strictSame(tags, [undefined, '"1"', '"1"'])
+  t.equal(last()?.overview, first?.overview, 'the same object: nothing needs to be drawn anew')
+  t.equal(last()?.confirmedAtMs, env.now(), 'but it was confirmed just now')
+  etag = '"2"'
+  await env.advance(1000)
+  t.equal(last()?.overview?.cluster, '"2"')
+})
+
+t.test('spends at most a fifth of the time on asking', async t => {
+  const { env, poller } = start()
+  env.answer = () =>
+    new Promise(done => env.delay(3000, () => done(reply(200, cluster(), { etag: '"1"' }))))
+  poller.start()
+  await env.advance(3000)
+  t.equal(env.requested.length, 1)
+  await env.advance(11_999)
+  t.equal(env.requested.length, 1)
+  await env.advance(1)
+  t.equal(env.requested.length, 2)
+})
+
+t.test(
+  'backs off from 1 to 16 s while nobody answers, keeps the last state, and recovers',
+  async t => {
+    const { env, poller, last, kind } = start()
+    const live = async () => reply(200, cluster(), { etag: '"1"' })
+    env.answer = live
+    poller.start()
+    await env.advance(0)
+    const confirmedAtMs = last()?.confirmedAtMs
+    env.answer = unreachable
+    const waits: number[] = []
+    await env.advance(1000)
+    for (let tries = 0; tries < 6; tries++) {
+      const connection = last()?.connection
+      const waitMs = connection?.kind === 'lost' ? connection.retryAtMs - env.now() : Number.NaN
+      waits.push(waitMs)
+      await env.advance(waitMs)
+    }
+    t.strictSame(waits, [1000, 2000, 4000, 8000, 16_000, 16_000])
+    t.ok(last()?.overview)
+    t.equal(last()?.confirmedAtMs, confirmedAtMs)
+    env.answer = live
+    poller.start()
+    await env.advance(0)
+    t.equal(kind(), 'live', 'at once when told to try now')
+    env.answer = unreachable
+    await env.advance(1000)
+    const connection = last()?.connection
+    t.match(connection, { kind: 'lost', retryAtMs: env.now() + 1000 }, 'and from the start again')
+  },
+)
+
+t.test('takes no tag across a gap: the master may be another', async t => {
+  const { env, poller, last } = start()
+  const serve = (name: string) => async (_: string, headers: Readonly<Record<string, string>>) =>
+    headers['If-None-Match'] === '"1"'
+      ? reply(304, '')
+      : reply(200, cluster({ cluster: name }), { etag: '"1"' })
+  env.answer = serve('before')
+  poller.start()
+  await env.advance(0)
+  env.answer = unreachable
+  await env.advance(1000)
+  env.answer = serve('after')
+  await env.advance(1000)
+  t.equal(last()?.overview?.cluster, 'after')
+})
+
+t.test('shows what a master says that has no state to give', async t => {
+  const { env, poller, last, kind } = start()
+  env.answer = async () => reply(503, 'Master has not finished recovery\n')
+  poller.start()
+  await env.advance(0)
+  t.match(last()?.connection, {
+    kind: 'refused',
+    status: 503,
+    text: /^Master has not finished recovery$/,
+  })
+  env.answer = async () => reply(200, cluster())
+  await env.advance(2000)
+  t.equal(kind(), 'live')
+})
+
+t.test('a pause asks nothing, and an answer that comes late changes nothing', async t => {
+  const { env, poller, last, kind } = start()
+  let answerNow = () => {}
+  env.answer = () =>
+    new Promise(done => {
+      answerNow = () => done(reply(200, cluster({ cluster: 'late' })))
+    })
+  poller.start()
+  poller.stop('paused')
+  answerNow()
+  await env.advance(60_000)
+  t.equal(kind(), 'paused')
+  t.equal(last()?.overview, undefined)
+  t.equal(env.requested.length, 1)
+  t.equal(env.pendingTimers, 0)
+})
+
+t.test('goes by the master’s clock when the two differ', async t => {
+  const { env, poller, last } = start()
+  let serverTimeMs = env.now() - 90_000
+  env.answer = async () => reply(200, cluster(), { serverTimeMs })
+  poller.start()
+  await env.advance(0)
+  t.equal(last()?.skewMs, -90_000)
+  serverTimeMs = env.now() + 1000 - 800
+  await env.advance(1000)
+  t.equal(last()?.skewMs, 0, 'whole seconds of the Date header are no difference')
+})
+
+t.test('a master that stands by says who leads, and when nobody does', async t => {
+  const { env, poller, last } = start()
+  const leader = { id: 'b', hostname: 'm2', port: 5050 }
+  let answer: object = { id: 'a', leading: false, leader }
+  let status = 0
+  env.answer = async path =>
+    path === 'leader' ? reply(200, answer) : reply(status, 'No leader elected\n')
+  poller.start()
+  await env.advance(0)
+  t.match(last()?.connection, { kind: 'standby', leader: { hostname: 'm2', port: 5050 } })
+  status = 503
+  answer = { id: 'a', leading: false }
+  await env.advance(2000)
+  t.match(last()?.connection, { kind: 'standby', leader: undefined })
+  answer = { id: 'b', leading: false, leader }
+  await env.advance(2000)
+  t.match(last()?.connection, { kind: 'refused', status: 503 }, 'it leads, and is not ready')
+  t.equal(last()?.overview, undefined)
+})
+
+t.test('goes where the slider is: one question at a time, then the latest', async t => {
+  const { env, poller, last } = start()
+  env.answer = path =>
+    new Promise(done =>
+      env.delay(100, () => done(reply(200, cluster({ cluster: path }), { etag: `"${path}"` }))),
+    )
+  poller.follow('list/overview?position=1')
+  await env.advance(100)
+  t.equal(last()?.overview?.cluster, 'list/overview?position=1')
+  for (const position of [2, 3, 4, 5]) poller.follow(`list/overview?position=${position}`)
+  await env.advance(50)
+  for (const position of [6, 7]) poller.follow(`list/overview?position=${position}`)
+  await env.advance(50)
+  t.equal(last()?.overview?.cluster, 'list/overview?position=2', 'what came is shown')
+  await env.advance(100)
+  t.equal(last()?.overview?.cluster, 'list/overview?position=7')
+  t.strictSame(
+    env.requested.map(path => path.split('=')[1]),
+    ['1', '2', '7'],
+  )
+  await env.advance(1000)
+  t.equal(env.requested.length, 4, 'and then once a second, as ever')
+})
+
+t.test('a master is taken to stand by only if it says so', async t => {
+  const kindWith = async (status: number, leader: ReturnType<typeof reply>) => {
+    const { env, poller, kind } = start()
+    env.answer = async path => (path === 'leader' ? leader : reply(status, ''))
+    poller.start()
+    await env.advance(0)
+    return kind()
+  }
+  const standby = { id: 'a', leading: false }
+  t.equal(await kindWith(503, reply(200, standby)), 'standby')
+  t.equal(await kindWith(500, reply(200, standby)), 'refused')
+  t.equal(await kindWith(503, reply(404, standby)), 'refused')
+  t.equal(await kindWith(503, reply(200, { ...standby, leading: true })), 'refused')
+})
+
+t.test(
+  'the tag is sent as long as the master confirms it, and not for another position',
+  async t => {
+    const { env, poller } = start()
+    const tags: object[] = []
+    env.answer = async (_path, headers) =>
+      tags.push(headers) === 1 ? reply(200, cluster(), { etag: '"1"' }) : reply(304, '')
+    t.strictSame(poller.pollState, {
+      connection: { kind: 'connecting' },
+      overview: undefined,
+      confirmedAtMs: undefined,
+      skewMs: 0,
+    })
+    poller.follow('list/overview')
+    t.strictSame(tags, [], 'it is there already')
+    poller.start()
+    await env.advance(2000)
+    poller.follow('list/overview?position=1')
+    const tag = { 'If-None-Match': '"1"' }
+    t.strictSame(tags, [{}, tag, tag, {}])
+  },
+)
+
+t.test(
+  'a new position is asked for at once after a stop, and an overtaken answer starts no second round',
+  async t => {
+    const { env, poller } = start()
+    env.answer = () => new Promise(done => env.delay(100, () => done(reply(200, cluster()))))
+    poller.start()
+    poller.stop('silent')
+    poller.follow('a')
+    poller.follow('b')
+    await env.advance(1199)
+    t.strictSame(env.requested, ['list/overview', 'a', 'b'])
+    await env.advance(1)
+    t.equal(env.requested.length, 4)
+  },
+)
