@@ -2,6 +2,7 @@
 
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
+import { type JobSummary as Job, Summary } from '../../messages/chronos-api.ts'
 import type { Server } from '../client/caller.ts'
 import { resolveOne } from '../client/match.ts'
 import {
@@ -14,21 +15,9 @@ import {
 import { parseJson } from '../client/http.ts'
 import { findChronos } from '../client/scheduler.ts'
 
-const BASE = '/v1/scheduler'
+export type { Job }
 
-const Job = v.looseObject({
-  name: v.string(),
-  status: v.string(),
-  state: v.string(),
-  schedule: v.string(),
-  parents: v.array(v.string()),
-  disabled: v.boolean(),
-  nextRun: v.optional(v.string()),
-  reason: v.optional(v.string()),
-  missedRuns: v.optional(v.number()),
-  lastRunKilled: v.optional(v.boolean()),
-})
-export type Job = v.InferOutput<typeof Job>
+const BASE = '/v1/scheduler'
 
 const ErrorBody = v.object({ message: v.string() })
 
@@ -58,7 +47,7 @@ export async function read<T>(
 }
 
 export const listJobs = async (server: Server): Promise<readonly Job[]> =>
-  (await read(server, '/jobs/summary?embed=runs', v.object({ jobs: v.array(Job) }))).jobs
+  (await read(server, '/jobs/summary?embed=runs', Summary)).jobs
 
 /** For shell completion. */
 export async function jobNames(given: Parameters<typeof findChronos>[0]): Promise<string[]> {

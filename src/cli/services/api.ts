@@ -2,79 +2,15 @@
 
 import * as v from 'valibot'
 import { type ErrorCode, UserError } from '../../base/errors.ts'
+import { App, Deployment, type Mount, StartedDeployment } from '../../messages/marathon-api.ts'
 import type { Server } from '../client/caller.ts'
 import { sendRequest, type RequestOptions, statusError, parseResponse } from '../client/request.ts'
 import { parseJson } from '../client/http.ts'
 
+export { App, type Deployment, type StartedDeployment }
+export type { Status } from '../../messages/marathon-api.ts'
+
 export const EXPECTED_MARATHON = 'mesos-marathon'
-
-const Failure = v.object({
-  message: v.optional(v.string(), ''),
-  host: v.optional(v.string(), ''),
-  state: v.optional(v.string(), ''),
-  timestamp: v.string(),
-  taskId: v.optional(v.string()),
-})
-
-const Status = v.looseObject({
-  state: v.string(),
-  upToDate: v.number(),
-  outdated: v.number(),
-  failures: v.number(),
-  versions: v.array(
-    v.looseObject({
-      version: v.string(),
-      instances: v.number(),
-      isCurrent: v.boolean(),
-      image: v.optional(v.string()),
-      cmd: v.optional(v.string()),
-      args: v.optional(v.array(v.string())),
-    }),
-  ),
-})
-export type Status = v.InferOutput<typeof Status>
-
-const Mount = v.looseObject({
-  containerPath: v.string(),
-  persistent: v.optional(
-    v.looseObject({ name: v.optional(v.string()), size: v.optional(v.number()) }),
-  ),
-})
-
-export const App = v.looseObject({
-  id: v.string(),
-  instances: v.number(),
-  version: v.string(),
-  cmd: v.optional(v.string()),
-  args: v.optional(v.array(v.string())),
-  container: v.optional(
-    v.looseObject({
-      docker: v.optional(v.looseObject({ image: v.string() })),
-      volumes: v.optional(v.array(Mount)),
-    }),
-  ),
-  ports: v.optional(v.array(v.number()), []),
-  healthChecks: v.optional(v.array(v.unknown()), []),
-  tasksRunning: v.optional(v.number(), 0),
-  tasksUnhealthy: v.optional(v.number(), 0),
-  deployments: v.optional(v.array(v.object({ id: v.string() })), []),
-  waitsFor: v.optional(v.string(), ''),
-  lastTaskFailure: v.optional(Failure),
-  labels: v.optional(v.record(v.string(), v.string())),
-  upgradeStrategy: v.optional(v.looseObject({ minimumHealthCapacity: v.number() })),
-  versionInfo: v.optional(v.looseObject({ lastConfigChangeAt: v.string() })),
-  tasks: v.optional(v.array(v.looseObject({ version: v.string() }))),
-  /** Absent in the answers of older schedulers. */
-  status: v.optional(Status),
-})
-export type App = v.InferOutput<typeof App>
-
-export const Task = v.looseObject({
-  id: v.string(),
-  host: v.string(),
-  state: v.string(),
-  ports: v.array(v.number()),
-})
 
 const Apps = v.object({ apps: v.array(App) })
 
@@ -83,19 +19,8 @@ export const listApps = async (server: Server, query = ''): Promise<readonly App
   (await read(server, `/v2/apps?embed=apps.lastTaskFailure&embed=apps.status${query}`, Apps)).apps
 
 /** The app's persistent volumes. */
-export const volumeMountsOf = (app: App | undefined): readonly v.InferOutput<typeof Mount>[] =>
+export const volumeMountsOf = (app: App | undefined): readonly Mount[] =>
   app?.container?.volumes?.filter(({ persistent }) => persistent) ?? []
-
-const Deployment = v.object({
-  id: v.string(),
-  affectedApps: v.array(v.string()),
-  currentStep: v.number(),
-  totalSteps: v.number(),
-  currentActions: v.array(
-    v.object({ action: v.string(), app: v.string(), waitsFor: v.optional(v.string(), '') }),
-  ),
-})
-export type Deployment = v.InferOutput<typeof Deployment>
 
 export const listDeployments = (server: Server): Promise<readonly Deployment[]> =>
   read(server, '/v2/deployments', v.array(Deployment))
@@ -122,13 +47,6 @@ export async function readIfFound<T>(
   if (response.status >= 400) throw schedulerError(server, response)
   return parseResponse(server, response, schema, EXPECTED_MARATHON)
 }
-
-const StartedDeployment = v.object({
-  version: v.string(),
-  deploymentId: v.string(),
-  warnings: v.optional(v.array(v.object({ path: v.string(), message: v.string() })), []),
-})
-export type StartedDeployment = v.InferOutput<typeof StartedDeployment>
 
 export async function change(
   server: Server,

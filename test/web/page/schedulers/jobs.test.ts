@@ -123,6 +123,7 @@ t.test(
         taskId: `T${minutes}`,
         due: iso(minutesAgo(minutes)),
         attempt: 0,
+        startTime: 'N/A',
         duration: 'N/A',
         status,
         ...more,

@@ -21,6 +21,7 @@ import { schedulerPage } from '../window.ts'
 const services = await schedulerPage('SERVICES', 'services')
 const LIST = 'v2/apps?embed=apps.lastTaskFailure&embed=apps.status'
 const QUEUE = 'v2/queue?embed=lastUnusedOffers'
+const COUNTS = { upToDate: 0, outdated: 0, failures: 0 }
 const ago = (minutes: number) => iso(minutesAgo(minutes))
 
 const app = (more: Partial<App> = {}): App => ({
@@ -55,7 +56,13 @@ t.test(
         lastTaskFailure: failure(9),
       }),
       app({ id: '/d', cmd: 'idle', instances: 0, cpus: 9, mem: 999, tasksRunning: 0 }),
-      app({ id: '/c', cpus: 2, deployments: [{}], waitsFor: 'room', lastTaskFailure: failure(3) }),
+      app({
+        id: '/c',
+        cpus: 2,
+        deployments: [{ id: 'D' }],
+        waitsFor: 'room',
+        lastTaskFailure: failure(3),
+      }),
       app({ id: '/a', mem: 512, waitsFor: 'room' }),
     ]
     const { page } = await open('#/', { [LIST]: { apps } })
@@ -162,7 +169,7 @@ t.test('a service that is well shows its facts and its instances, and no more', 
   t.notOk(env.requested.includes(QUEUE))
   const container = { docker: { image: 'nginx' } }
   const other = await openService({
-    cmd: null,
+    cmd: undefined,
     args: ['-g', 'on'],
     container,
     lastTaskFailure: failure(3),
@@ -253,7 +260,7 @@ t.test('each port has its three numbers', async t => {
       servicePort: 10_000,
     },
   ] as const
-  const table = new Table((await openService({ portTable })).page, 'Ports')
+  const table = new Table((await openService({ portTable: [...portTable] })).page, 'Ports')
   t.strictSame(table.rows, [
     {
       Port: 'http',
@@ -288,7 +295,7 @@ t.test('versions are listed with the latest first, and each older one has a way 
   t.strictSame(await table.orders(), { Version: '9 min ago, then 5 min ago' })
   opened.server.answers = {
     ...answers,
-    'v2/apps/web?embed=app.status': { app: app({ deployments: [{}] }) },
+    'v2/apps/web?embed=app.status': { app: app({ deployments: [{ id: 'D' }] }) },
   }
   await opened.page.pass(1000)
   t.match(await confirm(opened, 'Restore…'), {
@@ -311,7 +318,7 @@ t.test('a service has only the buttons that would change something', async t => 
     'Scale… Rebalance… Restart…',
   )
   t.equal(await buttons({ instances: 0 }), 'Scale…')
-  for (const more of [{ instances: 1 }, everywhere, { deployments: [{}] }]) {
+  for (const more of [{ instances: 1 }, everywhere, { deployments: [{ id: 'D' }] }]) {
     t.equal(await buttons(more), 'Scale… Restart…', JSON.stringify(more))
   }
 })
@@ -351,7 +358,7 @@ t.test('a failing service shows the version that runs beside the wanted one', as
     { version: ago(9), instances: 2, isCurrent: false, image: 'web:1' },
     { version: ago(5), instances: 0, isCurrent: true, cmd: 'serve' },
   ]
-  const failing = { deployments: [{}], status: { state: 'failing', versions } }
+  const failing = { deployments: [{ id: 'D' }], status: { ...COUNTS, state: 'failing', versions } }
   const list = await open('#/', { [LIST]: { apps: [app(failing)] } })
   t.match(new Table(list.page, 'Services').rows, [
     {
@@ -364,7 +371,7 @@ t.test('a failing service shows the version that runs beside the wanted one', as
 })
 
 t.test('removing a service keeps its volumes', async t => {
-  const opened = await openService({ status: { state: 'running', versions: [] } })
+  const opened = await openService({ status: { ...COUNTS, state: 'running', versions: [] } })
   t.match(await confirm(opened, 'Remove…'), {
     prompt: /No data is deleted/,
     sends: 'DELETE v2/apps/web?wipe=false',

@@ -1,34 +1,11 @@
-// Answers of the scheduler of jobs, as far as its page shows them.
+// Values that the jobs page derives from the scheduler's responses.
 
+import type { JobSummary } from '../../../../messages/chronos-api.ts'
 import type { Tone } from '../../data/task-state.ts'
 
-export interface JobSummary {
-  readonly name: string
-  readonly status: string
-  /** `idle`, `queued` or `2 running`. */
-  readonly state: string
-  readonly schedule: string
-  readonly parents: readonly string[]
-  readonly disabled: boolean
-  readonly nextRun?: string
-  readonly reason?: string
-}
+export type { JobSummary, Run, Summary } from '../../../../messages/chronos-api.ts'
 
-export interface Summary {
-  readonly jobs: readonly JobSummary[]
-}
-
-export interface Run {
-  readonly taskId: string
-  readonly due: string
-  readonly attempt: number
-  readonly duration: string
-  readonly status: string
-  readonly host?: string
-  readonly message?: string
-}
-
-export interface Shown {
+export interface Label {
   readonly tone: Tone
   readonly text: string
 }
@@ -39,14 +16,14 @@ export const isRunning = ({ state }: JobSummary): boolean => state.endsWith('run
 export const isDone = ({ schedule, disabled }: JobSummary): boolean =>
   disabled && schedule.startsWith('R0/')
 
-export function stateOf(job: JobSummary): Shown {
+export function stateOf(job: JobSummary): Label {
   if (isRunning(job)) return { tone: 'good', text: job.state }
   if (job.state === 'queued') return { tone: 'unsure', text: 'Waiting' }
-  const rests = isDone(job) ? 'Done' : 'Disabled'
-  return { tone: 'ended', text: job.disabled ? rests : 'Idle' }
+  const inactive = isDone(job) ? 'Done' : 'Disabled'
+  return { tone: 'ended', text: job.disabled ? inactive : 'Idle' }
 }
 
-export const RESULTS: Readonly<Record<string, Shown>> = {
+export const RESULTS: Readonly<Record<string, Label>> = {
   success: { tone: 'done', text: 'Success' },
   failure: { tone: 'bad', text: 'Failure' },
   fresh: { tone: 'waiting', text: 'None yet' },
@@ -56,6 +33,6 @@ export const RESULTS: Readonly<Record<string, Shown>> = {
   Running: { tone: 'good', text: 'Running' },
   Idle: { tone: 'unsure', text: 'Waiting' },
 }
-export const UNKNOWN: Shown = { tone: 'unsure', text: 'Unknown' }
+export const UNKNOWN: Label = { tone: 'unsure', text: 'Unknown' }
 
 export const jobPath = (name: string): string => `v1/scheduler/job/${encodeURIComponent(name)}`

@@ -92,8 +92,10 @@ export const Outdated = ({ app }: { readonly app: App }) => (
       <span key={version}>
         {i > 0 && '; '}
         {plural(instances, 'instance')} of{' '}
-        <code>{programOf({ ...command, container: image ? { docker: { image } } : null })}</code>,
-        deployed <Ago atMs={Date.parse(version)} />
+        <code>
+          {programOf({ ...command, container: image ? { docker: { image } } : undefined })}
+        </code>
+        , deployed <Ago atMs={Date.parse(version)} />
       </span>
     ))}
   </>
