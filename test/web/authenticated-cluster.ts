@@ -1,4 +1,4 @@
-// A real cluster that only operators may change, with one task that runs.
+// A real cluster with one running task, where changes require operator credentials.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

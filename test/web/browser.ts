@@ -8,7 +8,7 @@ export interface Launched {
   close(): Promise<void>
 }
 
-/** The headless shell needs a third of the processor time of the whole Chromium. */
+/** The headless shell needs a third of the CPU time of the whole Chromium. */
 const PROGRAMS = ['/usr/bin/chromium-headless-shell', '/usr/bin/chromium']
 
 /** Starts Chromium without a window, with an empty profile; or says what is missing. */

@@ -1,4 +1,5 @@
-// The dashboard in a real browser: of a real cluster, and of a master that changes, falls silent and comes back.
+// The dashboard in a real browser, against a real cluster and against a fake master that fails and
+// recovers.
 
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
@@ -97,7 +98,7 @@ async function runIn(launched: Launched): Promise<void> {
     until(async () => (await rows(page, title).count()) === count, `${title}: ${count}`)
 
   t.test('shows a real cluster', t => showsRealCluster(t, browser))
-  t.test('enters a task of a real cluster, and kills it', t =>
+  t.test('opens a terminal in a task of a real cluster, and kills the task', t =>
     withAuthenticatedCluster(t, async started => {
       await entersTask(t, browser, started)
       await killsTask(t, browser, started)
@@ -152,7 +153,7 @@ async function runIn(launched: Launched): Promise<void> {
   })
 
   view(
-    'keeps the last picture when the master is gone, and finds it again',
+    'keeps the last data while the master is down, and reconnects',
     '#/',
     async (t, page, master) => {
       await rows(page, 'Active tasks').nth(2).waitFor()
@@ -176,35 +177,35 @@ async function runIn(launched: Launched): Promise<void> {
     },
   )
 
-  view(
-    'stands by: says who leads, links there, and follows',
-    '#/agents',
-    async (t, page, master) => {
+  view('a standby master links to the leader', '#/agents', async (t, page, master) => {
+    await rows(page, 'Agents').nth(2).waitFor()
+    const leader = await fakeMaster(files, clusterOf(5))
+    try {
+      const { port, host } = new URL(leader.url)
+      master.standby = {}
+      const alert = page.getByRole('alert')
+      await alert.getByText('No leader').waitFor()
+      master.standby = { leader: { hostname: '127.0.0.1', port: Number(port) } }
+      await alert.getByText(/is on standby; the leading master is/).waitFor()
+      await page.getByText('Standby', { exact: true }).waitFor()
+      const link = alert.getByRole('link', { name: host })
+      t.equal(await link.getAttribute('href'), `//${host}/#/agents`)
+      await link.click()
+      await page.waitForURL(`${leader.url}/#/agents`)
       await rows(page, 'Agents').nth(2).waitFor()
-      const leader = await fakeMaster(files, clusterOf(5))
-      try {
-        const { port, host } = new URL(leader.url)
-        master.standby = {}
-        const alert = page.getByRole('alert')
-        await alert.getByText('No leader').waitFor()
-        master.standby = { leader: { hostname: '127.0.0.1', port: Number(port) } }
-        await alert.getByText(/is on standby; the leading master is/).waitFor()
-        await page.getByText('Standby', { exact: true }).waitFor()
-        const link = alert.getByRole('link', { name: host })
-        t.equal(await link.getAttribute('href'), `//${host}/#/agents`)
-        await link.click()
-        await page.waitForURL(`${leader.url}/#/agents`)
-        await rows(page, 'Agents').nth(2).waitFor()
-      } finally {
-        await leader.stop()
-      }
-    },
-  )
+    } finally {
+      await leader.stop()
+    }
+  })
 
-  t.test('the past, with its slider', async t => {
+  t.test('the historical view follows its slider', async t => {
     const operations = [recover('M'), admit('S0'), admit('S1'), unreachable('S0')]
     const entries: LogEntry[] = entriesOf(operations).map((bytes, i) => ({
-      ...{ position: i * 2 + 1, promised: 1, performed: 1, learned: true, truncated: false },
+      position: i * 2 + 1,
+      promised: 1,
+      performed: 1,
+      learned: true,
+      truncated: false,
       type: 'APPEND',
       bytes: bytes as Uint8Array<ArrayBuffer>,
     }))
@@ -215,7 +216,9 @@ async function runIn(launched: Launched): Promise<void> {
     )
     const server = new HttpServer()
     const asset = (body: string, type: string): HttpResponse => ({
-      ...{ status: 200, headers: { 'content-type': type }, body },
+      status: 200,
+      headers: { 'content-type': type },
+      body,
     })
     server.handle = pastHandler(
       history,
@@ -280,11 +283,11 @@ async function runIn(launched: Launched): Promise<void> {
     }
   })
 
-  view('moves by keyboard, and back to where one was', '#/', movesByKeyboard, 60)
-  view('searches, orders and pages are in the address', '#/', goesBackAndForward, 60)
-  view('fits a phone and a desk', '#/', fitsEveryWidth)
+  view('supports keyboard navigation, and restores the focus after Back', '#/', movesByKeyboard, 60)
+  view('search, sort order and page are stored in the URL', '#/', goesBackAndForward, 60)
+  view('fits phone and desktop widths', '#/', fitsEveryWidth)
 
-  view('copies a whole id', '#/agents', async (t, page) => {
+  view('copies the full ID', '#/agents', async (t, page) => {
     await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
     await rows(page, 'Agents').first().hover()
     await page.getByRole('button', { name: `Copy the agent id ${agentId(0)}` }).click()

@@ -1,5 +1,4 @@
-// A made-up cluster in the form of the master's `GET /state`, for tests of the dashboard. It is always
-// the same: no clock and no chance.
+// Deterministic cluster fixtures in the form of the master's `GET /state`.
 
 import type { Agent, Resources, Status, Task } from '../../src/web/page/data/state.ts'
 

@@ -1,4 +1,5 @@
-// An operator changes a real cluster from the page: a name and a password are needed, and a page of another site gets nowhere.
+// Kills a task of a real cluster from the dashboard. Credentials are required, and cross-site
+// requests are rejected.
 
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -7,7 +8,7 @@ import type { Test } from 'tap'
 import { until } from '../process/real-cluster.ts'
 import { type AuthenticatedCluster, WRONG_CREDENTIALS } from './authenticated-cluster.ts'
 
-/** Kills the task of a cluster that `withOperators` has started. */
+/** Kills the task of a cluster that `withAuthenticatedCluster` has started. */
 export async function killsTask(
   t: Test,
   browser: Browser,

@@ -1,4 +1,5 @@
-// The master's answers to `/list/…` for a made-up cluster in the form of `/state`: the real search, filters and orders run over its rows.
+// Responses of `/list/…` for a fixture cluster, computed with the master's real search, filters and
+// sorting.
 
 import type {
   AgentState,
@@ -57,12 +58,21 @@ function tasksOf({ slaves, frameworks, completed_frameworks: completed = [] }: C
       const { hostname, port } = agents.get(task.slave_id) ?? {}
       const [first, last] = [task.statuses?.[0], task.statuses?.at(-1)]
       return {
-        ...{ id: task.id, name: task.name, framework_id: framework.id, framework: framework.name },
-        ...{ slave_id: task.slave_id, hostname, port, state: task.state, role: task.role ?? '*' },
-        ...{ user: task.user ?? 'root', resources: amounts(task.resources) },
+        id: task.id,
+        name: task.name,
+        framework_id: framework.id,
+        framework: framework.name,
+        slave_id: task.slave_id,
+        hostname,
+        port,
+        state: task.state,
+        role: task.role ?? '*',
+        user: task.user ?? 'root',
+        resources: amounts(task.resources),
         started: first && !isTerminal(first.state as TaskState) ? first.timestamp : undefined,
         ended: last && isTerminal(last.state as TaskState) ? last.timestamp : undefined,
-        ...{ healthy: last?.healthy, message: last?.message ?? '' },
+        healthy: last?.healthy,
+        message: last?.message ?? '',
       }
     }),
   )
@@ -82,8 +92,12 @@ function agentsOf(state: ClusterState): ListedAgent[] {
   return [
     ...state.slaves.map(
       (agent): ListedAgent => ({
-        ...{ id: agent.id, hostname: agent.hostname, port: agent.port, state: agentState(agent) },
-        ...{ unfit: agent.unfit, attributes: { ...agent.attributes } },
+        id: agent.id,
+        hostname: agent.hostname,
+        port: agent.port,
+        state: agentState(agent),
+        unfit: agent.unfit,
+        attributes: { ...agent.attributes },
         tasks: tasks.filter(task => task.slave_id === agent.id).length,
         resources: amounts(agent.resources),
         used_resources: amounts(agent.used_resources),
@@ -97,7 +111,10 @@ function agentsOf(state: ClusterState): ListedAgent[] {
     ...Array.from(
       { length: state.unreachable_slaves ?? 0 },
       (_, index): ListedAgent => ({
-        ...{ id: `away-${index}`, hostname: '', state: 'unreachable', since: 1_795_337_400 },
+        id: `away-${index}`,
+        hostname: '',
+        state: 'unreachable',
+        since: 1_795_337_400,
         ...empty,
       }),
     ),
@@ -107,7 +124,9 @@ function agentsOf(state: ClusterState): ListedAgent[] {
 function frameworkRow(framework: Framework, isKnown: boolean): ListedFramework {
   const { connected = true, recovered = false, active } = framework
   return {
-    ...{ id: framework.id, name: framework.name, hostname: framework.hostname ?? '' },
+    id: framework.id,
+    name: framework.name,
+    hostname: framework.hostname ?? '',
     state: !isKnown
       ? 'completed'
       : recovered
@@ -117,8 +136,10 @@ function frameworkRow(framework: Framework, isKnown: boolean): ListedFramework {
           : active
             ? 'active'
             : 'inactive',
-    ...{ webui_url: framework.webui_url ?? '', user: framework.user ?? '' },
-    ...{ principal: framework.principal ?? '', roles: [...(framework.roles ?? [])] },
+    webui_url: framework.webui_url ?? '',
+    user: framework.user ?? '',
+    principal: framework.principal ?? '',
+    roles: [...(framework.roles ?? [])],
     tasks: framework.tasks?.length ?? 0,
     used_resources: amounts(framework.used_resources),
     offered_resources: amounts(framework.offered_resources),
@@ -133,9 +154,14 @@ function offersOf({ slaves, frameworks }: ClusterState): ListedOffer[] {
     (framework.offers ?? []).map(offer => {
       const agent = slaves.find(({ id }) => id === offer.slave_id)
       return {
-        ...{ id: offer.id, framework_id: framework.id, framework: framework.name },
-        ...{ slave_id: offer.slave_id, hostname: agent?.hostname ?? '', port: agent?.port },
-        ...{ role: offer.allocation_info?.role ?? '*', resources: amounts(offer.resources) },
+        id: offer.id,
+        framework_id: framework.id,
+        framework: framework.name,
+        slave_id: offer.slave_id,
+        hostname: agent?.hostname ?? '',
+        port: agent?.port,
+        role: offer.allocation_info?.role ?? '*',
+        resources: amounts(offer.resources),
       }
     }),
   )
@@ -160,9 +186,12 @@ export function overviewOf(state: ClusterState): Overview {
     ...(state.completed_frameworks ?? []).map(one => frameworkRow(one, false)),
   ]
   return {
-    ...{ version: state.version, id: state.id, cluster: state.cluster },
+    version: state.version,
+    id: state.id,
+    cluster: state.cluster,
     ...(state.leader_info && { leader: state.leader_info }),
-    ...{ start_time: state.start_time, elected_time: state.elected_time ?? 0 },
+    start_time: state.start_time,
+    elected_time: state.elected_time ?? 0,
     agents: count(agentsOf(state)),
     frameworks: count(frameworks),
     tasks: count(tasksOf(state)),
@@ -172,6 +201,9 @@ export function overviewOf(state: ClusterState): Overview {
       used: sum(active.map(agent => agent.used_resources)),
       offered: sum(active.map(agent => agent.offered_resources)),
     },
-    ...{ failed: { count: 0 }, disconnected_agents: [], disconnected_frameworks: [], refused: [] },
+    failed: { count: 0 },
+    disconnected_agents: [],
+    disconnected_frameworks: [],
+    refused: [],
   }
 }

@@ -1,4 +1,4 @@
-// Moves through the dashboard by keyboard, and by the browser's way back.
+// Keyboard navigation, and the browser's Back and Forward buttons.
 
 import type { Page } from 'playwright-core'
 import type { Test } from 'tap'
@@ -53,7 +53,7 @@ export async function movesByKeyboard(t: Test, page: Page): Promise<void> {
 
   await page.goBack()
   await at('web-38')
-  t.equal(await page.getByRole('dialog').count(), 0, 'the question does not stay over another view')
+  t.equal(await page.getByRole('dialog').count(), 0, 'navigation closes the dialog')
   t.equal(await page.getByLabel('Search active tasks').inputValue(), 'web-3')
 }
 

@@ -5,7 +5,7 @@ import type { Test } from 'tap'
 import { until } from '../process/real-cluster.ts'
 import { type AuthenticatedCluster, WRONG_CREDENTIALS } from './authenticated-cluster.ts'
 
-/** Enters the task of a cluster that `withOperators` has started. */
+/** Enters the task of a cluster that `withAuthenticatedCluster` has started. */
 export async function entersTask(
   t: Test,
   browser: Browser,
@@ -55,7 +55,7 @@ export async function entersTask(
   await page.close()
   await agent.says(/terminal closed/)
   t.pass('the shell ends with its page')
-  t.same(faults, [], 'the page has thrown nothing')
+  t.same(faults, [], 'no page errors')
 
   const other = await openTerminal(await context.newPage(), address)
   await other.locator('.xterm-rows').getByText(/[$#]/).first().waitFor()

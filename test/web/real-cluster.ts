@@ -1,4 +1,4 @@
-// The dashboard of a real cluster that asks who looks: what runs is shown, and its output can be read.
+// The dashboard of a real cluster that requires authentication: it shows tasks and their output.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -74,7 +74,7 @@ export async function showsRealCluster(t: Test, browser: Browser): Promise<void>
     replay.kill('SIGINT')
     await replay.exited
     t.equal(replay.exit?.code, 0)
-    t.same(faults, [], 'the page has thrown nothing')
+    t.same(faults, [], 'no page errors')
     await page.close()
   } finally {
     t.same(await cluster.stop(), [], 'no process is left behind')

@@ -1,4 +1,4 @@
-// Every view on a phone and on a desk: nothing is cut off or scrolls sideways, and no text lies over another.
+// Every view at phone and desktop widths: nothing is clipped, scrolls sideways or overlaps.
 
 import type { Page } from 'playwright-core'
 import type { Test } from 'tap'
@@ -44,7 +44,8 @@ const others = {
   },
   '/maintenance/status': {},
   '/replicated-log/members': {
-    ...{ members: [`${host}:5050`, '10.0.0.2:5050'], quorum: 2 },
+    members: [`${host}:5050`, '10.0.0.2:5050'],
+    quorum: 2,
     standings: [{ member: `${host}:5050`, standing: 'stranger', end: 1_234_567 }],
   },
 }

@@ -1,4 +1,4 @@
-// A browser's document in plain objects, as far as the page uses it: elements, selectors, and events that bubble.
+// A minimal fake DOM: elements, selectors and bubbling events.
 
 type Listener = (event: PageEvent) => void
 

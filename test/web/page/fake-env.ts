@@ -1,4 +1,4 @@
-// A virtual world for the page: the test moves the time and answers as the master.
+// A fake `BrowserEnv`: the test advances the clock and supplies the responses.
 
 import type { Method, Reply, Timer, BrowserEnv } from '../../../src/web/page/data/browser-env.ts'
 

@@ -1,4 +1,4 @@
-// The pages as a browser starts them, and what they need of it: requests that end, the clipboard, and rest in a hidden tab.
+// The entry points: request timeouts, the clipboard fallback, and pausing in hidden tabs.
 
 import t, { type Test } from 'tap'
 import { cluster } from '../fixtures.ts'
@@ -38,7 +38,7 @@ const untilAborted = ({ signal }: RequestInit) =>
   )
 const silent: Fetch = (_, request) => untilAborted(request)
 
-t.test('the dashboard gives up a master that says nothing for eight seconds', async t => {
+t.test('the dashboard times out after eight seconds without headers', async t => {
   const { page } = await load(t, dashboard, silent)
   await page.pass(7999)
   t.match(
@@ -49,7 +49,7 @@ t.test('the dashboard gives up a master that says nothing for eight seconds', as
   t.match(page.text, /Stale Pause Cannot reach here:8080 /)
 })
 
-t.test('an answer that has begun may take a minute', async t => {
+t.test('a response body may take a minute', async t => {
   const { page } = await load(t, dashboard, async (_, request) => ({
     text: () => untilAborted(request),
   }))
@@ -59,34 +59,31 @@ t.test('an answer that has begun may take a minute', async t => {
   t.match(page.text, 'Cannot reach')
 })
 
-t.test(
-  'a request that has been answered is not given up later, and a pause ends the asking',
-  async t => {
-    const signals: AbortSignal[] = []
-    const overview = JSON.stringify(overviewOf(cluster()))
-    const { page, requests } = await load(t, dashboard, async (path, request) => {
-      if (path !== 'list/overview') return new Promise(() => {})
-      signals.push(request.signal!)
-      return { status: 200, headers: new Map(), text: async () => overview }
-    })
-    t.match(requests()[0]!.args, ['list/overview', { cache: 'no-store', redirect: 'manual' }])
-    t.match(page.text, /Live Pause Leader .* Uptime \d+ \w+ /)
-    await page.click('Pause')
-    await page.pass(61_000)
-    t.strictSame(
-      signals.map(({ aborted }) => aborted),
-      [false],
-    )
-  },
-)
+t.test('a completed request is not aborted later, and Pause stops polling', async t => {
+  const signals: AbortSignal[] = []
+  const overview = JSON.stringify(overviewOf(cluster()))
+  const { page, requests } = await load(t, dashboard, async (path, request) => {
+    if (path !== 'list/overview') return new Promise(() => {})
+    signals.push(request.signal!)
+    return { status: 200, headers: new Map(), text: async () => overview }
+  })
+  t.match(requests()[0]!.args, ['list/overview', { cache: 'no-store', redirect: 'manual' }])
+  t.match(page.text, /Live Pause Leader .* Uptime \d+ \w+ /)
+  await page.click('Pause')
+  await page.pass(61_000)
+  t.strictSame(
+    signals.map(({ aborted }) => aborted),
+    [false],
+  )
+})
 
-t.test('the page of a scheduler speaks of the scheduler', async t => {
+t.test('errors on a scheduler’s page name the scheduler', async t => {
   const { page } = await load(t, jobs, () => Promise.reject(new TypeError('Failed to fetch')))
   t.match(page.text, /^Skip to content Jobs Stale The scheduler is not responding\./)
   t.equal(page.document.title, 'Jobs · here:8080')
 })
 
-t.test('a document without a place for the page is left as it is', async t => {
+t.test('a document without the root element is left unchanged', async t => {
   for (const start of [dashboard, jobs]) {
     await t.test('one page', async t => {
       const { page, requests } = await load(t, start, silent, 'other')
@@ -128,7 +125,7 @@ function hide(page: PageWindow, isHidden: boolean): Promise<void> {
   return page.pass()
 }
 
-t.test('a file is followed only while it is seen', async t => {
+t.test('a file is followed only while it is visible', async t => {
   const { page, env } = await visit('#/masters', {
     answers: { leader: {} },
     files: { ':/master/log': '' },
@@ -148,7 +145,7 @@ t.test('a file is followed only while it is seen', async t => {
   t.equal(await reads(), 0, 'nor after its view has gone')
 })
 
-t.test('a page that is paused stays so when its tab is seen again', async t => {
+t.test('a paused page stays paused when its tab becomes visible', async t => {
   const { page, env } = await visit('#/')
   await page.click('Pause')
   env.requested.length = 0
@@ -158,7 +155,7 @@ t.test('a page that is paused stays so when its tab is seen again', async t => {
   t.equal(classOf(viewOf(page)), '', 'it is not stale')
 })
 
-t.test('times follow the clock of the master, and the next try that of the browser', async t => {
+t.test('timestamps use the master’s clock, and retry times the browser’s', async t => {
   const { page, env } = await visit('#/agents/S', {
     agents: [listedAgent({ registered_time: minutesAgo(5) })],
   })
@@ -179,7 +176,7 @@ t.test('times follow the clock of the master, and the next try that of the brows
 })
 
 t.test(
-  'after a change the view is renewed at once, and a second try forgets the first refusal',
+  'an action refreshes the view immediately, and a retry clears the previous error',
   async t => {
     const { page, env, server } = await visit('#/agents/S', { agents: [listedAgent()] })
     const usual = env.answer
@@ -213,6 +210,6 @@ t.test(
     const dialog = page.document.querySelector('dialog')!
     const place = dialog.parentNode!
     await page.click('Close')
-    t.equal(place.parentNode, null, 'nothing of the question is left')
+    t.equal(place.parentNode, null, 'the dialog is removed')
   },
 )

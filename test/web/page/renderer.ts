@@ -27,7 +27,7 @@ type Render = (
   answers: { get(path: string): unknown },
 ) => string
 
-/** A confirmation before something is changed, as markup, and the request that follows `seconds` and a yes. */
+/** A confirmation dialog as markup, and the request that confirming it sends. */
 export interface Asked {
   readonly markup: string
   toRequest(seconds: string): { readonly path: string; readonly body: string }
@@ -91,7 +91,7 @@ export async function renderer() {
   return { html, ask }
 }
 
-/** The text that a reader sees. */
+/** The text that a user sees. */
 export const textOf = (markup: string): string =>
   markup
     .replace(/<[^>]*>/g, ' ')

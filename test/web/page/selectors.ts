@@ -1,4 +1,5 @@
-// What a reader sees on a page, as plain values. A link is written `[text](address)`, and a badge `{tone text}`.
+// Reads a rendered page into plain values. A link becomes `[text](href)`, and a badge `{tone
+// text}`.
 
 import type { PageElement } from './fake-dom.ts'
 import type { FakeEnv } from './fake-env.ts'
@@ -30,10 +31,10 @@ export const partsNamed = (page: PageWindow, name: string, top = viewOf(page)): 
       one => classOf(one).split(' ').includes(name) || one.getAttribute('aria-label') === name,
     )
 
-/** The words in each of these elements. */
+/** The text of each of these elements. */
 export const textsOf = (page: PageWindow, name: string) => partsNamed(page, name).map(visibleText)
 
-/** The words in each item of a list. */
+/** The text of each item of a list. */
 export const itemsOf = (list: PageElement | undefined) =>
   list?.querySelectorAll('li').map(visibleText)
 
@@ -126,7 +127,7 @@ export class Table {
   }
 }
 
-/** Presses a button that asks first, and says yes. Returns the question, the request, and the words after it. */
+/** Clicks an action button and confirms. Returns the dialog's text, the request, and the text afterwards. */
 export async function confirm(
   { page, env }: { readonly page: PageWindow; readonly env: FakeEnv },
   button: string,

@@ -1,4 +1,4 @@
-// A page in front of a server that has just the answers which a test gives it.
+// Opens a page against a fake server whose data the test supplies.
 
 import { KINDS, type ListKind } from '../../../src/lists/kinds.ts'
 import { type AnyRow, pageOfRows } from '../../../src/lists/live-list.ts'
@@ -25,12 +25,12 @@ export const minutesAgo = (minutes: number): number => now - 60 * minutes
 export const inMinutes = (minutes: number): number => now + 60 * minutes + 30
 export const iso = (seconds: number): string => new Date(seconds * 1000).toISOString()
 
-/** An answer that never comes. */
+/** A response that never arrives. */
 export const NO_RESPONSE = Symbol('silence')
 
 type Rows = { -readonly [K in keyof Lists]?: readonly Lists[K][] }
 
-/** All that the server knows. A test may change it at any time. */
+/** The fake server's data. A test may change it at any time. */
 export interface ServerData extends Rows {
   overview?: Partial<Overview>
   /** By path: a value, `Refused` or `SILENCE`. Other paths get no answer. */
@@ -84,22 +84,52 @@ export async function visit(
 }
 
 export const amounts = (cpus = 0, gpus = 0, mem = 0, disk = 0): ListedAmounts => ({
-  ...{ cpus, gpus, mem, disk },
+  cpus,
+  gpus,
+  mem,
+  disk,
 })
 
 export const listedTask = (more: Partial<ListedTask> = {}): ListedTask => ({
-  ...{ id: 'T', name: 'till', framework_id: 'F', framework: 'shop', slave_id: 'S' },
-  ...{ hostname: 'node', port: 5051, state: 'TASK_RUNNING', role: 'web', user: 'ann' },
-  ...{ resources: amounts(1), message: '', ...more },
+  id: 'T',
+  name: 'till',
+  framework_id: 'F',
+  framework: 'shop',
+  slave_id: 'S',
+  hostname: 'node',
+  port: 5051,
+  state: 'TASK_RUNNING',
+  role: 'web',
+  user: 'ann',
+  resources: amounts(1),
+  message: '',
+  ...more,
 })
 
 export const listedAgent = (more: Partial<ListedAgent> = {}): ListedAgent => ({
-  ...{ id: 'S', hostname: 'node', port: 5051, state: 'active', tasks: 0 },
-  ...{ resources: amounts(), used_resources: amounts(), offered_resources: amounts(), ...more },
+  id: 'S',
+  hostname: 'node',
+  port: 5051,
+  state: 'active',
+  tasks: 0,
+  resources: amounts(),
+  used_resources: amounts(),
+  offered_resources: amounts(),
+  ...more,
 })
 
 export const listedFramework = (more: Partial<ListedFramework> = {}): ListedFramework => ({
-  ...{ id: 'F', name: 'shop', state: 'active', hostname: '', webui_url: '', user: '' },
-  ...{ principal: '', roles: [], tasks: 0, failover_timeout: 60 },
-  ...{ used_resources: amounts(), offered_resources: amounts(), ...more },
+  id: 'F',
+  name: 'shop',
+  state: 'active',
+  hostname: '',
+  webui_url: '',
+  user: '',
+  principal: '',
+  roles: [],
+  tasks: 0,
+  failover_timeout: 60,
+  used_resources: amounts(),
+  offered_resources: amounts(),
+  ...more,
 })

@@ -1,4 +1,4 @@
-// The whole page in a window without a browser: a test clicks, types and goes back, in virtual time.
+// Runs the whole page in a fake window with virtual time.
 
 import { resolve } from 'node:path'
 import { compileFunction } from 'node:vm'
@@ -110,7 +110,7 @@ export class PageWindow extends Target {
     this.#entries.splice(++this.#at, Infinity, entry)
   }
 
-  /** Lets all happen that is due after `ms`. */
+  /** Advances the virtual clock. */
   pass(ms = 0): Promise<void> {
     return this.#env.advance(ms)
   }
@@ -121,7 +121,7 @@ export class PageWindow extends Target {
     await this.#arrive()
   }
 
-  /** The browser's way back; `1` leads forward. */
+  /** The browser's Back button; `1` goes forward. */
   async back(step = -1): Promise<void> {
     this.#at += step
     this.dispatch('popstate')
@@ -146,7 +146,7 @@ export class PageWindow extends Target {
     return found
   }
 
-  /** Clicks as a reader does: links lead on, and the button of a form sends it. */
+  /** Clicks as a user does: links lead on, and the button of a form sends it. */
   async click(name: string): Promise<void> {
     const element = this.find(name)
     if (element.getAttribute('disabled') !== null) throw new Error(`“${name}” is disabled`)
@@ -202,7 +202,7 @@ interface Master {
   answer: Answer | undefined
 }
 
-/** Opens the page at an address, and waits for its first picture. */
+/** Opens the page at an address, and waits for its first render. */
 export async function open(
   state: ClusterState,
   url = '#/',

@@ -1,4 +1,4 @@
-// A button that changes something asks first, says what became of it, and is gone with the way back.
+// Confirmation dialogs and the copy button.
 
 import t from 'tap'
 import { agent, agentId, cluster, framework } from '../../fixtures.ts'
@@ -8,7 +8,7 @@ import { open } from '../window.ts'
 const state = cluster({ slaves: [agent(0)], frameworks: [framework(0)] })
 const here = `#/agents/${agentId(0)}`
 
-t.test('nothing is done before a yes, and then once', async t => {
+t.test('sends the request only after confirmation, and only once', async t => {
   const { page, master, env } = await open(state, here)
   const dialog = () => page.document.querySelector('dialog')
   await page.click('Deactivate…')
@@ -45,7 +45,7 @@ t.test('nothing is done before a yes, and then once', async t => {
   t.equal(dialog(), null)
 })
 
-t.test('the way back takes the question with it', async t => {
+t.test('the Back button closes the dialog', async t => {
   const { page } = await open(state, '#/agents')
   await page.go(here)
   await page.pass(100)
@@ -55,7 +55,7 @@ t.test('the way back takes the question with it', async t => {
   t.equal(page.url, '#/agents')
 })
 
-t.test('a whole id is copied, and the button says so for a moment', async t => {
+t.test('copies the full ID, and briefly confirms it', async t => {
   const { page } = await open(state, '#/agents')
   const name = `Copy the agent id ${agentId(0)}`
   const title = () => page.find(name).getAttribute('title')

@@ -1,4 +1,4 @@
-// The focus, the search field and the height in a view stay where the reader has left them, while rows and views change.
+// Focus, search text and scroll position are preserved while rows and views change.
 
 import t from 'tap'
 import { partsNamed, textsOf, Table, viewOf } from '../selectors.ts'
@@ -10,7 +10,7 @@ const named = (...names: readonly string[]) =>
   names.map((name, i) => listedTask({ id: name, name, started: -i }))
 const numbered = (length: number) => named(...Array.from({ length }, (_, i) => `t${i}`))
 
-t.test('the focus stays at its place in a table when its row goes', async t => {
+t.test('the focus keeps its position when its row is removed', async t => {
   const { page, server } = await visit('#/', { tasks: named('a', 'b', 'c', 'd') })
   const after = async (...left: readonly string[]) => {
     server.tasks = server.tasks!.filter(({ name }) => left.includes(name))
@@ -54,39 +54,33 @@ t.test('rows with the same id are all shown, also after they have changed', asyn
   )
 })
 
-t.test(
-  'rows stay until those of another order are there, but not on the page of another agent',
-  async t => {
-    const { page, server } = await visit('#/', { tasks: named('b', 'a') })
-    const table = new Table(page, 'Active tasks')
-    const seen = () => [
-      table.names,
-      table.section.querySelector('table')!.getAttribute('aria-busy'),
-    ]
-    t.strictSame(seen(), [['b', 'a'], 'false'])
-    server.instead = NO_RESPONSE
-    await page.click('Task')
-    t.strictSame(seen(), [['b', 'a'], 'true'])
+t.test('old rows stay while a new order loads, but not when the filters change', async t => {
+  const { page, server } = await visit('#/', { tasks: named('b', 'a') })
+  const table = new Table(page, 'Active tasks')
+  const seen = () => [table.names, table.section.querySelector('table')!.getAttribute('aria-busy')]
+  t.strictSame(seen(), [['b', 'a'], 'false'])
+  server.instead = NO_RESPONSE
+  await page.click('Task')
+  t.strictSame(seen(), [['b', 'a'], 'true'])
 
-    const past = {
-      directory: '/log',
-      first: 1,
-      last: 9,
-      position: 7,
-      written_at: 7,
-      time_ms: 0,
-      operations: [],
-      more_operations: 0,
-    }
-    const then = await visit('#/agents', { overview: { past }, agents: [listedAgent()] })
-    then.server.instead = NO_RESPONSE
-    then.server.overview = { past: { ...past, position: 8 } }
-    await then.page.pass(1000)
-    t.strictSame(textsOf(then.page, 'empty'), ['Loading…'])
-  },
-)
+  const past = {
+    directory: '/log',
+    first: 1,
+    last: 9,
+    position: 7,
+    written_at: 7,
+    time_ms: 0,
+    operations: [],
+    more_operations: 0,
+  }
+  const then = await visit('#/agents', { overview: { past }, agents: [listedAgent()] })
+  then.server.instead = NO_RESPONSE
+  then.server.overview = { past: { ...past, position: 8 } }
+  await then.page.pass(1000)
+  t.strictSame(textsOf(then.page, 'empty'), ['Loading…'])
+})
 
-t.test('a table asks for no search and no offset unless the reader has chosen them', async t => {
+t.test('a table omits the default search and offset from its request', async t => {
   const { page, env } = await visit('#/offers')
   await page.go('#/offers?offers.search=a&offers.page=3&offers.sort=-role')
   t.strictSame(
@@ -100,38 +94,32 @@ t.test('a table asks for no search and no offset unless the reader has chosen th
   )
 })
 
-t.test(
-  'the head of a table has a search, a count of what is found, and pages only where they help',
-  async t => {
-    const head = async (count: number, query = '') => {
-      const { page } = await visit(`#/${query}`, { tasks: numbered(count) })
-      const [top] = partsNamed(page, 'table-head')
-      return top!.children.map(part => part.getAttribute('aria-label') ?? part.textContent)
-    }
-    t.strictSame(await head(1), ['Active tasks 1'])
-    t.strictSame(await head(1, '?active.search=none'), ['Active tasks 1', SEARCH, '0 of 1'])
-    t.strictSame(await head(51), ['Active tasks 51', SEARCH, 'Pages of active tasks'])
-  },
-)
+t.test('a table shows its search field, match count and pager only when needed', async t => {
+  const head = async (count: number, query = '') => {
+    const { page } = await visit(`#/${query}`, { tasks: numbered(count) })
+    const [top] = partsNamed(page, 'table-head')
+    return top!.children.map(part => part.getAttribute('aria-label') ?? part.textContent)
+  }
+  t.strictSame(await head(1), ['Active tasks 1'])
+  t.strictSame(await head(1, '?active.search=none'), ['Active tasks 1', SEARCH, '0 of 1'])
+  t.strictSame(await head(51), ['Active tasks 51', SEARCH, 'Pages of active tasks'])
+})
 
-t.test(
-  'the search field follows the way back, and keeps what was typed after a search began',
-  async t => {
-    const { page, env } = await visit('#/', { tasks: named('a', 'b') })
-    const field = page.field('input[type=search]')
-    await page.go('#/?active.search=a')
-    t.equal(field.value, 'a')
-    await page.back()
-    await page.pass(150)
-    t.strictSame([field.value, page.url], ['', '#/'])
-    await page.fill(field, 'b')
-    env.delay(150, () => queueMicrotask(() => void page.fill(field, 'bc')))
-    await page.pass(150)
-    t.strictSame([field.value, page.url], ['bc', '#/?active.search=b'])
-  },
-)
+t.test('the search field follows Back, and keeps text typed during a search', async t => {
+  const { page, env } = await visit('#/', { tasks: named('a', 'b') })
+  const field = page.field('input[type=search]')
+  await page.go('#/?active.search=a')
+  t.equal(field.value, 'a')
+  await page.back()
+  await page.pass(150)
+  t.strictSame([field.value, page.url], ['', '#/'])
+  await page.fill(field, 'b')
+  env.delay(150, () => queueMicrotask(() => void page.fill(field, 'bc')))
+  await page.pass(150)
+  t.strictSame([field.value, page.url], ['bc', '#/?active.search=b'])
+})
 
-t.test('arrows that lead nowhere in a table are left to the browser', async t => {
+t.test('arrow keys without a target are left to the browser', async t => {
   const { page } = await visit('#/', { tasks: named('a', 'b') })
   page.find('b').focus()
   for (const key of ['ArrowDown', 'ArrowRight', 'ArrowLeft'])
@@ -141,7 +129,7 @@ t.test('arrows that lead nowhere in a table are left to the browser', async t =>
   t.equal(page.focused, 'Task')
 })
 
-t.test('the key / selects what is in the search, and is a letter in a question', async t => {
+t.test('the / key selects the search text, except in a dialog', async t => {
   const { page } = await visit('#/agents/S', { agents: [listedAgent()], tasks: named('a', 'b') })
   t.equal(await page.press('a'), false)
   await page.click('Drain…')
@@ -152,7 +140,7 @@ t.test('the key / selects what is in the search, and is a letter in a question',
   t.ok(page.field('input[type=search]').isSelected)
 })
 
-t.test('a link leads to the top of a view, also of one that was seen before', async t => {
+t.test('following a link scrolls to the top, even in a visited view', async t => {
   const { page } = await visit('#/', { tasks: named('a', 'b') })
   const view = viewOf(page)
   t.strictSame([view.getAttribute('tabIndex'), page.focused], ['-1', ''])
@@ -172,23 +160,20 @@ t.test('a link leads to the top of a view, also of one that was seen before', as
   t.equal(page.focused, 'Agents 0', 'a link that is still there keeps the focus')
 })
 
-t.test(
-  'another file of a task, or another order of a table, is shown at the same height',
-  async t => {
-    const { page } = await visit('#/tasks/F/T')
-    const heightAt = async (hash: string) => {
-      page.scrollY = 300
-      await page.go(hash)
-      return page.scrollY
-    }
-    t.equal(await heightAt('#/tasks/F/T/read/stderr'), 300)
-    t.equal(await heightAt('#/tasks/F/U'), 0)
-    t.equal(await heightAt('#/agents'), 0)
-    t.equal(await heightAt('#/agents?agents.sort=id'), 300)
-  },
-)
+t.test('switching files or sort order keeps the scroll position', async t => {
+  const { page } = await visit('#/tasks/F/T')
+  const heightAt = async (hash: string) => {
+    page.scrollY = 300
+    await page.go(hash)
+    return page.scrollY
+  }
+  t.equal(await heightAt('#/tasks/F/T/read/stderr'), 300)
+  t.equal(await heightAt('#/tasks/F/U'), 0)
+  t.equal(await heightAt('#/agents'), 0)
+  t.equal(await heightAt('#/agents?agents.sort=id'), 300)
+})
 
-t.test('an address keeps its page, and has no order of a column that does not sort', async t => {
+t.test('a URL keeps its page, and an unsortable column is ignored', async t => {
   const url = '#/?active.page=2&active.sort=Output'
   const { page } = await visit(url, { tasks: numbered(51) })
   await page.pass(150)

@@ -1,4 +1,4 @@
-// The top of the page says how fresh its picture is, and what to do if it is not.
+// The header and the connection banner.
 
 import t from 'tap'
 import { agent, cluster, framework, offer } from '../../fixtures.ts'
@@ -13,7 +13,7 @@ const state = cluster({
 const alertOf = (text: string) =>
   /(?:Pause|Resume) Leader .*? Leader for \d+ s (.*? Retry now )?/.exec(text)?.[1]?.trim()
 
-t.test('a master that does not answer', async t => {
+t.test('shows a banner while the master is unreachable', async t => {
   const { page, master } = await open(state)
   t.match(page.text, /Live Pause/)
   t.equal(alertOf(page.text), undefined)
@@ -33,13 +33,13 @@ t.test('a master that does not answer', async t => {
   t.match(page.text, /Live Pause/)
 })
 
-t.test('a master that never answered has no picture of before', async t => {
+t.test('shows no data if the master never responded', async t => {
   const page = await open(state, '#/', [], unreachable).then(opened => opened.page)
   t.match(page.text, /Stale Pause Cannot reach here:5050 … retrying in 1 s\. Retry now$/)
   t.equal(page.document.title, 'Mesos')
 })
 
-t.test('a master that answers otherwise', async t => {
+t.test('shows the master’s error response', async t => {
   const { page, master } = await open(state)
   master.answer = async () => reply(500, '')
   await page.pass(1000)
@@ -54,7 +54,7 @@ t.test('a master that answers otherwise', async t => {
   message('It recovers.')
 })
 
-t.test('a master that stands by names the one that leads, with the same view there', async t => {
+t.test('a standby master links to the same view on the leader', async t => {
   const { page, master } = await open(state, '#/agents')
   const standby = (leader?: object) => async (path: string) =>
     path === 'leader' ? reply(200, { id: 'this', leading: false, leader }) : reply(503, '')
@@ -75,7 +75,7 @@ t.test('a master that stands by names the one that leads, with the same view the
   t.equal(await linkTo('::1', '[::1]:5050'), '//[::1]:5050/#/agents')
 })
 
-t.test('a paused page asks for nothing', async t => {
+t.test('a paused page sends no requests', async t => {
   const { page, master, env } = await open(state)
   await page.click('Pause')
   t.match(page.text, /Paused Resume/)
@@ -90,7 +90,7 @@ t.test('a paused page asks for nothing', async t => {
   t.ok(env.requested.length > requested)
 })
 
-t.test('a hidden page rests, and says nothing of it', async t => {
+t.test('a hidden page stops polling without changing its status', async t => {
   const { page, env } = await open(state)
   page.document.hidden = true
   page.document.dispatch('visibilitychange')
@@ -104,7 +104,7 @@ t.test('a hidden page rests, and says nothing of it', async t => {
   t.ok(env.requested.length > requested)
 })
 
-t.test('the links at the top name the view and the counts', async t => {
+t.test('the navigation marks the current view and shows counts', async t => {
   const { page } = await open(state)
   const current = async (hash: string) => {
     await page.go(hash)

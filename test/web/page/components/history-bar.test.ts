@@ -1,4 +1,4 @@
-// A reader moves through the past: by buttons, a slider, a field and keys.
+// The toolbar of the historical view: buttons, slider, number field and keys.
 
 import t from 'tap'
 import type { Past } from '../../../../src/messages/list.ts'
@@ -9,8 +9,11 @@ import { open } from '../window.ts'
 
 const NOTHING = { total: 0, all: 0, offset: 0, rows: [] }
 const operation = {
-  ...{ what: 'admit_agent S0', who: 'master', learned: true },
-  ...{ changes: ['+ agent S0', '- agent S1', 'agent S2: x'], more_changes: 0 },
+  what: 'admit_agent S0',
+  who: 'master',
+  learned: true,
+  changes: ['+ agent S0', '- agent S1', 'agent S2: x'],
+  more_changes: 0,
 }
 
 /** The page of a log with the positions 3 to 43. */
@@ -19,8 +22,15 @@ async function openPast(url: string, more: Partial<Past> = {}) {
     if (!path.startsWith('list/overview')) return reply(200, NOTHING)
     const position = Number(/position=(\d+)/.exec(path)?.[1] ?? 43)
     const past = {
-      ...{ directory: '/log', first: 3, last: 43, position, written_at: 3 },
-      ...{ time_ms: 1_795_337_440_000, operations: [], more_operations: 0, ...more },
+      directory: '/log',
+      first: 3,
+      last: 43,
+      position,
+      written_at: 3,
+      time_ms: 1_795_337_440_000,
+      operations: [],
+      more_operations: 0,
+      ...more,
     }
     return reply(200, { ...overviewOf(cluster()), past })
   }
@@ -47,7 +57,7 @@ t.test('buttons lead to the ends of the log, and no further', async t => {
   t.match(page.text, /Past Leader/, 'nothing to pause')
 })
 
-t.test('a slider and a field', async t => {
+t.test('the slider and the number field set the position', async t => {
   const page = await openPast('#/')
   const slider = page.find('Position in the log')
   const field = page.field('input[type=number]')
@@ -64,7 +74,7 @@ t.test('a slider and a field', async t => {
   t.strictSame(await typed('99'), ['?position=43#/', '43'])
 })
 
-t.test('keys lead on once, wherever the focus is', async t => {
+t.test('a key press moves one step, wherever the focus is', async t => {
   const page = await openPast('?position=20#/')
   const after = async (key: string, more = {}) => [await page.press(key, more), page.url]
   t.strictSame(await after('ArrowLeft'), [true, '?position=19#/'])
@@ -82,7 +92,7 @@ t.test('keys lead on once, wherever the focus is', async t => {
   t.strictSame(await after('ArrowLeft'), [false, '?position=43#/'], 'it moves in the field')
 })
 
-t.test('the operations at a position, with their changes', async t => {
+t.test('lists the operations at a position, with their changes', async t => {
   const none = await openPast('?position=9#/')
   t.match(
     none.text,

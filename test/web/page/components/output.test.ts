@@ -1,4 +1,4 @@
-// The output of a task on its page: its end, what comes later, and what was before.
+// The output viewer: following a file, and loading earlier text.
 
 import t from 'tap'
 import { agent, cluster, framework, frameworkId, task } from '../../fixtures.ts'
@@ -8,7 +8,9 @@ import { open } from '../window.ts'
 const state = cluster({ slaves: [agent(0)], frameworks: [framework(0)] })
 const query = new URLSearchParams({ framework: frameworkId(0), task: 't1' })
 const details = {
-  ...{ task: task('TASK_RUNNING', 1_795_337_480), framework: 'shop', deadlines: [] },
+  task: task('TASK_RUNNING', 1_795_337_480),
+  framework: 'shop',
+  deadlines: [],
 }
 
 async function openOutput(text: string | undefined) {
@@ -37,7 +39,7 @@ async function openOutput(text: string | undefined) {
   }
 }
 
-t.test('follows a file, and says why it cannot', async t => {
+t.test('follows a file, and reports read errors', async t => {
   const { page, file, message } = await openOutput('hello')
   t.equal(message(), 'Following 5 Bhello')
   file.text = 'hello you'
@@ -55,7 +57,7 @@ t.test('follows a file, and says why it cannot', async t => {
   t.equal((await openOutput('')).message(), 'Following 0 B(empty)')
 })
 
-t.test('stays at the end, unless one reads further up', async t => {
+t.test('stays at the end unless the user scrolls up', async t => {
   const { page, message, box, file } = await openOutput('x'.repeat(100_000))
   t.match(message(), /^Following from byte 67,232 of 98 KBShow 32 KB earlierx/)
   box().scrollHeight = 500
@@ -75,7 +77,7 @@ t.test('stays at the end, unless one reads further up', async t => {
   t.match(message(), /^Following from byte 34,464 of 98 KBShow 32 KB earlierJump to endx/)
 })
 
-t.test('the text that one reads stays in place when earlier text comes above it', async t => {
+t.test('keeps the scroll position when earlier text is loaded', async t => {
   const { page, message, box, file } = await openOutput('x'.repeat(40_000))
   const scrollTo = async (top: number) => {
     Object.assign(box(), { scrollTop: top, scrollHeight: 500, clientHeight: 100 })

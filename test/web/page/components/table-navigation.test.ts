@@ -1,4 +1,4 @@
-// A reader moves through long tables: searches, orders, pages and rows, with the mouse, by keyboard, and by the way back.
+// Searching, sorting and paging long tables by mouse, keyboard and the Back button.
 
 import t from 'tap'
 import { agent, agentId, cluster, framework, task } from '../../fixtures.ts'
@@ -14,7 +14,7 @@ const shown = (text: string) => /Active tasks, rows (.*?scending) /.exec(text)?.
 const names = (page: PageWindow) =>
   page.document.body.querySelectorAll('tbody tr').map(row => row.querySelector('a')!.textContent)
 
-t.test('rows: the latest first, by name, and what a search finds in any column', async t => {
+t.test('rows sort by time or name, and the search covers all columns', async t => {
   const few = tasks.slice(0, 3).map((one, i) => ({ ...one, slave_id: agentId(i) }))
   const slaves = [agent(0), agent(1), agent(2)]
   const { page } = await open(cluster({ slaves, frameworks: [framework(0, { tasks: few })] }))
@@ -27,7 +27,7 @@ t.test('rows: the latest first, by name, and what a search finds in any column',
   t.match(page.text, '1 of 3')
 })
 
-t.test('a page that is no more gives way to the last one, and the way back leads on', async t => {
+t.test('a page beyond the end is replaced by the last, without a history entry', async t => {
   const { page } = await open(state, '#/offers')
   await page.go('#/?active.page=9')
   t.equal(page.url, '#/?active.page=3')
@@ -37,7 +37,7 @@ t.test('a page that is no more gives way to the last one, and the way back leads
   t.match(page.text, 'Offers')
 })
 
-t.test('pages', async t => {
+t.test('the pager moves between pages', async t => {
   const { page } = await open(state)
   const disabled = () =>
     ['First', 'Previous', 'Next', 'Last'].filter(
@@ -61,7 +61,7 @@ t.test('pages', async t => {
   t.match(shown(page.text), /^51 to 100/)
 })
 
-t.test('orders: names begin with a, times with the latest', async t => {
+t.test('names first sort in ascending order, and times in descending order', async t => {
   const { page } = await open(state, '#/?active.page=2')
   const after = async (name: string) => {
     await page.click(name)
@@ -78,7 +78,7 @@ t.test('orders: names begin with a, times with the latest', async t => {
   )
 })
 
-t.test('a search begins when the reader pauses, and ends with Escape', async t => {
+t.test('the search is debounced, and Escape clears it', async t => {
   const { page, env } = await open(state, '#/?active.page=2')
   await page.press('/')
   t.equal(page.focused, 'Search active tasks')
@@ -109,7 +109,7 @@ t.test('a search begins when the reader pauses, and ends with Escape', async t =
   t.equal(page.field('input[type=search]').value, '')
 })
 
-t.test('/ is a letter where one writes, and with other keys', async t => {
+t.test('the / shortcut is ignored in fields and with modifier keys', async t => {
   const { page } = await open(state)
   for (const held of ['altKey', 'ctrlKey', 'metaKey']) {
     t.equal(await page.press('/', { [held]: true }), false, held)
@@ -121,7 +121,7 @@ t.test('/ is a letter where one writes, and with other keys', async t => {
   t.equal(await page.press('/'), false, 'a view without a search')
 })
 
-t.test('arrows lead from row to row, and from page to page', async t => {
+t.test('arrow keys move between rows and pages', async t => {
   const { page } = await open(state)
   const press = async (...keys: readonly string[]) => {
     const taken: boolean[] = []
@@ -150,7 +150,7 @@ t.test('arrows lead from row to row, and from page to page', async t => {
   t.strictSame(await press('ArrowUp', 'ArrowUp'), ['Search active tasks', true, true])
 })
 
-t.test('the way back leads to the link that led on, as far down as before', async t => {
+t.test('Back restores the scroll position and focuses the followed link', async t => {
   const { page } = await open(state)
   page.scrollY = 300
   await page.click('web-117')

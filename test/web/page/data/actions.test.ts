@@ -1,4 +1,4 @@
-// The page's account of a change, when the master has answered.
+// Action requests, and the messages for their outcomes.
 
 import t from 'tap'
 import {
@@ -12,7 +12,7 @@ import {
 import type { Reply } from '../../../../src/web/page/data/browser-env.ts'
 import { reply, unreachable, FakeEnv } from '../fake-env.ts'
 
-t.test('each answer of the master is told in words', async t => {
+t.test('each response maps to an outcome message', async t => {
   const env = new FakeEnv()
   const after = (status: number, body: string, more: Partial<Reply> = {}) => {
     env.answer = async () => reply(status, body, more)
@@ -34,9 +34,11 @@ t.test('each answer of the master is told in words', async t => {
   })
 })
 
-t.test('each change is one request, for one thing', async t => {
+t.test('each action builds one request', async t => {
   const form = (path: string, body: string) => ({
-    ...{ path, body, type: 'application/x-www-form-urlencoded' },
+    path,
+    body,
+    type: 'application/x-www-form-urlencoded',
   })
   t.strictSame(killTask('F', 't/1', '2.5'), form('kill', 'framework=F&task=t%2F1&grace=2.5'))
   t.strictSame(tearDown('F'), form('teardown', 'frameworkId=F'))
@@ -46,13 +48,15 @@ t.test('each change is one request, for one thing', async t => {
   )
   t.strictSame(releaseReservations('db', 'S', false), form('give-back', 'role=db&agent=S'))
   const call = (value: object) => ({
-    ...{ path: 'api/v1', type: 'application/json', body: JSON.stringify(value) },
+    path: 'api/v1',
+    type: 'application/json',
+    body: JSON.stringify(value),
   })
   const agent_id = { value: 'S' }
   t.strictSame(deactivate('S'), call({ type: 'DEACTIVATE_AGENT', deactivate_agent: { agent_id } }))
 })
 
-t.test('a refusal is told in the master’s own words, if it has any', async t => {
+t.test('an error uses the server’s message if there is one', async t => {
   const why = (status: number, message: string) => errorMessage({ status }, message)
   t.strictSame(
     [why(503, 'It recovers.'), why(0, 'Ask m2.'), why(404, 'No such task.'), why(404, '')],
@@ -67,23 +71,20 @@ t.test('a refusal is told in the master’s own words, if it has any', async t =
   t.match(why(401, 'x'), /--credentials/, 'without a scheme the browser can prove nothing')
 })
 
-t.test(
-  'only an answer of success counts as done, and the words of a scheduler come out of its JSON',
-  async t => {
-    const env = Object.assign(new FakeEnv(), { peer: 'scheduler' })
-    const after = async (status: number, body: string) => {
-      env.answer = async () => reply(status, body)
-      const { succeeded, text } = await sendAction(env, tearDown('F'))
-      return [succeeded, text]
-    }
-    t.strictSame(await after(200, '{"id":"D"}'), [true, ''])
-    t.strictSame(await after(300, ''), [
-      false,
-      'The scheduler responded with HTTP 300. Nothing was changed.',
-    ])
-    t.strictSame(await after(409, '{"message":"It is locked."}\n'), [false, 'It is locked.'])
-    t.strictSame(await after(409, '{ is missing\n'), [false, '{ is missing'])
-    t.strictSame(await after(409, '42'), [false, '42'])
-    t.match(errorMessage({ status: 401, challenge: 'Bearer realm="basic"' }, ''), /--credentials/)
-  },
-)
+t.test('only 2xx counts as success, and a scheduler’s message is read from its JSON', async t => {
+  const env = Object.assign(new FakeEnv(), { peer: 'scheduler' })
+  const after = async (status: number, body: string) => {
+    env.answer = async () => reply(status, body)
+    const { succeeded, text } = await sendAction(env, tearDown('F'))
+    return [succeeded, text]
+  }
+  t.strictSame(await after(200, '{"id":"D"}'), [true, ''])
+  t.strictSame(await after(300, ''), [
+    false,
+    'The scheduler responded with HTTP 300. Nothing was changed.',
+  ])
+  t.strictSame(await after(409, '{"message":"It is locked."}\n'), [false, 'It is locked.'])
+  t.strictSame(await after(409, '{ is missing\n'), [false, '{ is missing'])
+  t.strictSame(await after(409, '42'), [false, '42'])
+  t.match(errorMessage({ status: 401, challenge: 'Bearer realm="basic"' }, ''), /--credentials/)
+})

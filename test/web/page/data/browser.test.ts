@@ -1,4 +1,4 @@
-// Requests of the page, as a browser sends them: Node has the same `fetch`.
+// The real `BrowserEnv`, tested with Node's `fetch`.
 
 import { createServer, type IncomingMessage } from 'node:http'
 import { resolve } from 'node:path'
@@ -18,7 +18,7 @@ const { browserEnv } = (await import(`data:text/javascript;base64,${code}`)) as 
   readonly browserEnv: BrowserEnv
 }
 
-t.test('an answer has its state, its time, and the mark of its version', async t => {
+t.test('a reply has the status, the server time and the ETag', async t => {
   const heard: IncomingMessage[] = []
   const server = createServer((request, response) => {
     heard.push(request)

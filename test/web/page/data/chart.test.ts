@@ -1,4 +1,4 @@
-// A line over time as points of a picture.
+// The coordinates of line charts.
 
 import t from 'tap'
 import { chartOf } from '../../../../src/web/page/data/chart.ts'
@@ -10,18 +10,15 @@ const points = [
   { time: 20, value: 10 },
 ]
 
-t.test(
-  'the picture goes from the first point to the last, and a little above the most',
-  async t => {
-    const chart = chartOf(points, size)!
-    t.equal(chart.line, 'M0 50L50 3.7L100 31.5')
-    t.equal(chart.area, 'M0 50L50 3.7L100 31.5L100 50L0 50Z')
-    t.strictSame([chart.top, chart.fromTime, chart.toTime], [27, 10, 20])
-    t.strictSame([chart.x(12.5), chart.y(13.5)], [25, 25])
-  },
-)
+t.test('the chart spans all points, with headroom above the maximum', async t => {
+  const chart = chartOf(points, size)!
+  t.equal(chart.line, 'M0 50L50 3.7L100 31.5')
+  t.equal(chart.area, 'M0 50L50 3.7L100 31.5L100 50L0 50Z')
+  t.strictSame([chart.top, chart.fromTime, chart.toTime], [27, 10, 20])
+  t.strictSame([chart.x(12.5), chart.y(13.5)], [25, 25])
+})
 
-t.test('a limit is within the picture', async t => {
+t.test('the scale includes the limit', async t => {
   t.equal(chartOf(points, { ...size, limit: 100 })!.top, 108)
   t.equal(chartOf(points, { ...size, limit: 20 })!.top, 27)
   const idle = points.map(point => ({ ...point, value: 0 }))
@@ -36,7 +33,7 @@ t.test('the nearest point is shown', async t => {
   )
 })
 
-t.test('one moment is no line', async t => {
+t.test('there is no chart for fewer than two distinct times', async t => {
   t.equal(chartOf([], size), undefined)
   t.equal(chartOf(points.slice(0, 1), size), undefined)
   t.equal(chartOf([points[0]!, points[0]!], size), undefined)

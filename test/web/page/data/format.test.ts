@@ -1,4 +1,4 @@
-// Numbers, sizes, times, ids and states in words: also just before and at each limit.
+// Formatting of numbers, sizes, times, IDs and states, including boundary values.
 
 import t from 'tap'
 import * as format from '../../../../src/web/page/data/format.ts'

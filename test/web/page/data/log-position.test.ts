@@ -1,4 +1,4 @@
-// Moving through the past: positions in the address, and the keys that change them.
+// The log position in the URL, and the keys that change it.
 
 import t from 'tap'
 import type { Past } from '../../../../src/messages/list.ts'
@@ -12,7 +12,7 @@ import {
 
 const past = (first: number, last: number) => ({ first, last }) as Past
 
-t.test('a position is in the address, if it is a number', async t => {
+t.test('the position in the URL must be an integer', async t => {
   t.strictSame(
     ['?position=12', '?x=1&position=0', '', '?position=', '?position=-1', '?position=1e3'].map(
       positionIn,
@@ -26,7 +26,7 @@ t.test('a position is in the address, if it is a number', async t => {
   t.equal(pathAt(undefined), 'list/overview')
 })
 
-t.test('keys lead as far as the log goes', async t => {
+t.test('keys move within the bounds of the log', async t => {
   const log = past(3, 203)
   const after = (from: number) =>
     ['ArrowLeft', 'ArrowRight', 'PageDown', 'PageUp', 'Home', 'End', 'a'].map(key =>

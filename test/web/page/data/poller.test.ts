@@ -1,4 +1,4 @@
-// The page polls the master's state, and says so when it cannot.
+// Polling of the overview, and the connection status.
 
 import t from 'tap'
 import { type PollState, Poller } from '../../../../src/web/page/data/poller.ts'
@@ -12,7 +12,7 @@ function start() {
   return { env, poller, last: () => feeds.at(-1), kind: () => feeds.at(-1)?.connection.kind }
 }
 
-t.test('asks once a second, and takes no body when nothing changed', async t => {
+t.test('polls every second with the last ETag', async t => {
   const { env, poller, last } = start()
   const tags: (string | undefined)[] = []
   let etag = '"1"'
@@ -35,7 +35,7 @@ t.test('asks once a second, and takes no body when nothing changed', async t => 
   t.equal(last()?.overview?.cluster, '"2"')
 })
 
-t.test('spends at most a fifth of the time on asking', async t => {
+t.test('spends at most a fifth of the time in requests', async t => {
   const { env, poller } = start()
   env.answer = () =>
     new Promise(done => env.delay(3000, () => done(reply(200, cluster(), { etag: '"1"' }))))
@@ -49,7 +49,7 @@ t.test('spends at most a fifth of the time on asking', async t => {
 })
 
 t.test(
-  'backs off from 1 to 16 s while nobody answers, keeps the last state, and recovers',
+  'backs off from 1 to 16 s while the master is down, keeps the last state, and recovers',
   async t => {
     const { env, poller, last, kind } = start()
     const live = async () => reply(200, cluster(), { etag: '"1"' })
@@ -80,7 +80,7 @@ t.test(
   },
 )
 
-t.test('takes no tag across a gap: the master may be another', async t => {
+t.test('drops the ETag after a failure, since the master may have changed', async t => {
   const { env, poller, last } = start()
   const serve = (name: string) => async (_: string, headers: Readonly<Record<string, string>>) =>
     headers['If-None-Match'] === '"1"'
@@ -96,7 +96,7 @@ t.test('takes no tag across a gap: the master may be another', async t => {
   t.equal(last()?.overview?.cluster, 'after')
 })
 
-t.test('shows what a master says that has no state to give', async t => {
+t.test('reports the error of a master that is recovering', async t => {
   const { env, poller, last, kind } = start()
   env.answer = async () => reply(503, 'Master has not finished recovery\n')
   poller.start()
@@ -111,7 +111,7 @@ t.test('shows what a master says that has no state to give', async t => {
   t.equal(kind(), 'live')
 })
 
-t.test('a pause asks nothing, and an answer that comes late changes nothing', async t => {
+t.test('sends no requests while paused, and ignores a late response', async t => {
   const { env, poller, last, kind } = start()
   let answerNow = () => {}
   env.answer = () =>
@@ -128,7 +128,7 @@ t.test('a pause asks nothing, and an answer that comes late changes nothing', as
   t.equal(env.pendingTimers, 0)
 })
 
-t.test('goes by the master’s clock when the two differ', async t => {
+t.test('measures the skew of the master’s clock', async t => {
   const { env, poller, last } = start()
   let serverTimeMs = env.now() - 90_000
   env.answer = async () => reply(200, cluster(), { serverTimeMs })
@@ -140,7 +140,7 @@ t.test('goes by the master’s clock when the two differ', async t => {
   t.equal(last()?.skewMs, 0, 'whole seconds of the Date header are no difference')
 })
 
-t.test('a master that stands by says who leads, and when nobody does', async t => {
+t.test('reports the leader of a standby master, or that there is none', async t => {
   const { env, poller, last } = start()
   const leader = { id: 'b', hostname: 'm2', port: 5050 }
   let answer: object = { id: 'a', leading: false, leader }
@@ -160,7 +160,7 @@ t.test('a master that stands by says who leads, and when nobody does', async t =
   t.equal(last()?.overview, undefined)
 })
 
-t.test('goes where the slider is: one question at a time, then the latest', async t => {
+t.test('follows the slider with one request at a time, for the latest position', async t => {
   const { env, poller, last } = start()
   env.answer = path =>
     new Promise(done =>
@@ -184,7 +184,7 @@ t.test('goes where the slider is: one question at a time, then the latest', asyn
   t.equal(env.requested.length, 4, 'and then once a second, as ever')
 })
 
-t.test('a master is taken to stand by only if it says so', async t => {
+t.test('a master counts as standby only if /leader confirms it', async t => {
   const kindWith = async (status: number, leader: ReturnType<typeof reply>) => {
     const { env, poller, kind } = start()
     env.answer = async path => (path === 'leader' ? leader : reply(status, ''))
@@ -199,31 +199,28 @@ t.test('a master is taken to stand by only if it says so', async t => {
   t.equal(await kindWith(503, reply(200, { ...standby, leading: true })), 'refused')
 })
 
-t.test(
-  'the tag is sent as long as the master confirms it, and not for another position',
-  async t => {
-    const { env, poller } = start()
-    const tags: object[] = []
-    env.answer = async (_path, headers) =>
-      tags.push(headers) === 1 ? reply(200, cluster(), { etag: '"1"' }) : reply(304, '')
-    t.strictSame(poller.pollState, {
-      connection: { kind: 'connecting' },
-      overview: undefined,
-      confirmedAtMs: undefined,
-      skewMs: 0,
-    })
-    poller.follow('list/overview')
-    t.strictSame(tags, [], 'it is there already')
-    poller.start()
-    await env.advance(2000)
-    poller.follow('list/overview?position=1')
-    const tag = { 'If-None-Match': '"1"' }
-    t.strictSame(tags, [{}, tag, tag, {}])
-  },
-)
+t.test('the ETag is reused after 304, but not for another position', async t => {
+  const { env, poller } = start()
+  const tags: object[] = []
+  env.answer = async (_path, headers) =>
+    tags.push(headers) === 1 ? reply(200, cluster(), { etag: '"1"' }) : reply(304, '')
+  t.strictSame(poller.pollState, {
+    connection: { kind: 'connecting' },
+    overview: undefined,
+    confirmedAtMs: undefined,
+    skewMs: 0,
+  })
+  poller.follow('list/overview')
+  t.strictSame(tags, [], 'it is there already')
+  poller.start()
+  await env.advance(2000)
+  poller.follow('list/overview?position=1')
+  const tag = { 'If-None-Match': '"1"' }
+  t.strictSame(tags, [{}, tag, tag, {}])
+})
 
 t.test(
-  'a new position is asked for at once after a stop, and an overtaken answer starts no second round',
+  'a new position is requested immediately after a stop, without a second polling loop',
   async t => {
     const { env, poller } = start()
     env.answer = () => new Promise(done => env.delay(100, () => done(reply(200, cluster()))))

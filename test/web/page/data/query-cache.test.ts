@@ -1,4 +1,4 @@
-// Views of the page get their facts by path, as fresh as the master has them.
+// The query cache: polling, sharing, backoff and eviction.
 
 import t from 'tap'
 import { type QueryResult, QueryCache } from '../../../../src/web/page/data/query-cache.ts'
@@ -12,7 +12,7 @@ function start() {
   return { env, cache, seen, use: (answer: QueryResult) => void seen.push(answer) }
 }
 
-t.test('asks once a second, and draws nothing anew while nothing changes', async t => {
+t.test('polls every second, and notifies listeners only of changes', async t => {
   const { env, cache, seen, use } = start()
   let etag = '"1"'
   env.answer = async (_path, headers) =>
@@ -27,7 +27,7 @@ t.test('asks once a second, and draws nothing anew while nothing changes', async
   t.equal(seen.length, 2)
   leave()
   await env.advance(10_000)
-  t.equal(env.requested.length, 4, 'nobody looks, nobody asks')
+  t.equal(env.requested.length, 4, 'no requests without listeners')
   t.strictSame(
     cache.get('list/tasks').value,
     { etag: '"2"' },
@@ -35,7 +35,7 @@ t.test('asks once a second, and draws nothing anew while nothing changes', async
   )
 })
 
-t.test('two views of one path ask once', async t => {
+t.test('two listeners of one path share a request', async t => {
   const { env, cache, seen, use } = start()
   env.answer = async () => reply(200, 1)
   const leave = cache.watch('why', 1000, use)
@@ -48,7 +48,7 @@ t.test('two views of one path ask once', async t => {
   t.equal(seen.length, 1)
 })
 
-t.test('an answer stays when the next one fails, with the reason', async t => {
+t.test('keeps the last value when a request fails', async t => {
   const { env, cache, seen, use } = start()
   env.answer = async () => reply(200, ['well'])
   cache.watch('why', 1000, use)
@@ -70,7 +70,7 @@ t.test('an answer stays when the next one fails, with the reason', async t => {
   t.strictSame(seen.at(-1), { value: ['again'], problem: undefined })
 })
 
-t.test('asks nothing while resting, and all at once afterwards, without old tags', async t => {
+t.test('sends no requests while paused, and refetches without ETags on resume', async t => {
   const { env, cache, use } = start()
   const tags: unknown[] = []
   env.answer = async (_path, headers) => {
@@ -92,7 +92,7 @@ t.test('asks nothing while resting, and all at once afterwards, without old tags
   t.strictSame(env.requested.slice(4), ['b'])
 })
 
-t.test('a slow answer is asked for less often, and a failed one later each time', async t => {
+t.test('polls slow paths less often, and backs off after failures', async t => {
   const { env, cache, use } = start()
   const at: number[] = []
   const startMs = env.now()
@@ -109,7 +109,7 @@ t.test('a slow answer is asked for less often, and a failed one later each time'
   t.strictSame(at.slice(3), [7500, 9000, 11_500, 16_000], 'after 1, 2 and 4 s')
 })
 
-t.test('the view that wants the freshest answer decides how often it is asked for', async t => {
+t.test('uses the shortest interval of all listeners', async t => {
   const { env, cache, use } = start()
   env.answer = async () => reply(200, 1)
   cache.watch('a', 5000, use)
@@ -125,7 +125,7 @@ t.test('the view that wants the freshest answer decides how often it is asked fo
   t.equal(env.requested.length, 6)
 })
 
-t.test('an answer to an earlier request is not looked at', async t => {
+t.test('ignores the response to a superseded request', async t => {
   const { env, cache, seen, use } = start()
   const replies: ((body: number) => void)[] = []
   env.answer = () => new Promise(done => replies.push(body => done(reply(200, body))))
@@ -139,7 +139,7 @@ t.test('an answer to an earlier request is not looked at', async t => {
   t.equal(env.pendingTimers, 1)
 })
 
-t.test('answers to thirty paths are kept, and those that are shown longest', async t => {
+t.test('caches thirty paths, and never evicts a watched one', async t => {
   const { env, cache, use } = start()
   env.answer = async path => reply(200, { path })
   cache.watch('shown', 1000, use)
@@ -152,7 +152,7 @@ t.test('answers to thirty paths are kept, and those that are shown longest', asy
   t.strictSame(kept, [{ path: 'shown' }, undefined, { path: 'p1' }, { path: 'p29' }])
 })
 
-t.test('nothing is asked before the page is live, nor for a path that nobody shows', async t => {
+t.test('sends no requests before it is resumed, or for unwatched paths', async t => {
   const env = new FakeEnv()
   env.answer = async () => reply(200, 1)
   const cache = new QueryCache(env)
@@ -167,7 +167,7 @@ t.test('nothing is asked before the page is live, nor for a path that nobody sho
   t.strictSame(env.requested, ['list/tasks'])
 })
 
-t.test('a tag outlasts a lost answer, and not a refusal', async t => {
+t.test('keeps the ETag after a network error, but not after an error status', async t => {
   const { env, cache, seen, use } = start()
   const script = [
     reply(200, 1, { etag: '"1"' }),
@@ -197,7 +197,7 @@ t.test('a tag outlasts a lost answer, and not a refusal', async t => {
   )
 })
 
-t.test('a difference of clocks is told once', async t => {
+t.test('reports clock skew once', async t => {
   const env = new FakeEnv()
   const told: number[] = []
   const cache = new QueryCache(env, skewMs => told.push(skewMs))

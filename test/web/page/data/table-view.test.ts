@@ -1,4 +1,4 @@
-// Tables are filtered, sorted and paged: quickly, and with the same result as the simple way.
+// Filtering, sorting and paging of table rows.
 
 import t from 'tap'
 import { filterRows, pageOf, pageSize, sortRows } from '../../../../src/web/page/data/table-view.ts'
@@ -6,7 +6,7 @@ import fc from '../../../properties.ts'
 
 const same = (text: string) => text
 
-t.test('filter: every word, any order, any case', async t => {
+t.test('the filter matches every word, in any order and case', async t => {
   const rows = ['web-1 Running node-1', 'web-2 Failed node-1', 'etl-1 Running node-2']
   t.strictSame(filterRows(rows, 'WEB running', same), ['web-1 Running node-1'])
   t.strictSame(filterRows(rows, 'node-1 web', same), rows.slice(0, 2))
@@ -14,7 +14,7 @@ t.test('filter: every word, any order, any case', async t => {
   t.equal(filterRows(rows, '  ', same), rows, 'no filter is no work')
 })
 
-t.test('sort: as people count, without a value last', async t => {
+t.test('text sorts in natural order, with missing values last', async t => {
   const names = ['task-10', 'Task-9', 'task-1', undefined, 'alpha']
   t.strictSame(
     sortRows(names, name => name, false),
@@ -26,7 +26,7 @@ t.test('sort: as people count, without a value last', async t => {
   )
 })
 
-t.test('sort of numbers is the plain sort, stable, and leaves the rows as they were', async t => {
+t.test('numbers sort stably, without changing the input', async t => {
   const anyRows = fc.array(fc.record({ at: fc.integer({ min: 0, max: 5 }), id: fc.nat() }))
   fc.assert(
     fc.property(anyRows, fc.boolean(), (rows, descending) => {
@@ -42,7 +42,7 @@ t.test('sort of numbers is the plain sort, stable, and leaves the rows as they w
   )
 })
 
-t.test('pages put together are the rows, each at most a page long', async t => {
+t.test('the pages partition the rows', async t => {
   fc.assert(
     fc.property(fc.array(fc.nat(), { maxLength: 260 }), rows => {
       const { pages } = pageOf(rows, 0)
@@ -58,7 +58,7 @@ t.test('pages put together are the rows, each at most a page long', async t => {
   )
 })
 
-t.test('a page that is gone becomes the last one', async t => {
+t.test('a page beyond the end becomes the last page', async t => {
   const rows = Array.from({ length: 51 }, (_, index) => index)
   t.match(pageOf(rows, 7), { page: 1, pages: 2, first: 51, last: 51, rows: [50] })
   t.match(pageOf([], 3), { page: 0, pages: 1, first: 0, last: 0, total: 0 })

@@ -1,4 +1,4 @@
-// The page follows a file: no byte is shown twice or missed, whatever the text.
+// Following a file: no byte is duplicated or lost.
 
 import t from 'tap'
 import {
@@ -35,7 +35,7 @@ function follow(answer: Answer) {
 
 const utf8 = (text: string) => new TextEncoder().encode(text)
 
-t.test('a small file from its beginning, then what is appended', async t => {
+t.test('shows a small file from the start, then appended text', async t => {
   let text = 'one\n'
   const { env, last } = follow(fileOf(() => utf8(text)))
   await env.advance(0)
@@ -49,7 +49,7 @@ t.test('a small file from its beginning, then what is appended', async t => {
   t.equal(env.requested.length, requested + 1, 'an idle file costs one question for its length')
 })
 
-t.test('a large file from its end, and back step by step', async t => {
+t.test('shows the end of a large file, and loads earlier text in steps', async t => {
   const text = Array.from({ length: 20_000 }, (_, index) => `line ${index}\n`).join('')
   const { env, tail, last } = follow(fileOf(() => utf8(text)))
   await env.advance(0)
@@ -64,7 +64,7 @@ t.test('a large file from its end, and back step by step', async t => {
   t.equal(last()?.startBytes, 0)
 })
 
-t.test('keeps a bounded piece of an endless file', async t => {
+t.test('bounds the buffer of a growing file', async t => {
   let bytes = utf8('x')
   const { env, last } = follow(fileOf(() => bytes))
   await env.advance(0)
@@ -76,7 +76,7 @@ t.test('keeps a bounded piece of an endless file', async t => {
   t.ok((last()?.text.length ?? 0) <= MAX_BUFFER_BYTES)
 })
 
-t.test('begins again when the file was cut', async t => {
+t.test('restarts when the file is truncated', async t => {
   let text = 'old and long\n'
   const { env, last } = follow(fileOf(() => utf8(text)))
   await env.advance(0)
@@ -85,7 +85,7 @@ t.test('begins again when the file was cut', async t => {
   t.match(last(), { text: 'new\n', startBytes: 0, restarted: true })
 })
 
-t.test('says what is wrong, keeps the text, tries again', async t => {
+t.test('reports an error, keeps the text, and retries', async t => {
   const file = fileOf(() => utf8('text'))
   const { env, last } = follow(file)
   await env.advance(0)
@@ -100,7 +100,7 @@ t.test('says what is wrong, keeps the text, tries again', async t => {
   t.match(last(), { text: 'text', status: 'following', problem: '' })
 })
 
-t.test('stopped, it asks nothing; started again, it goes on where it was', async t => {
+t.test('sends no requests while stopped, and resumes at the same offset', async t => {
   let text = 'one\n'
   const { env, tail, last } = follow(fileOf(() => utf8(text)))
   await env.advance(0)
@@ -114,7 +114,7 @@ t.test('stopped, it asks nothing; started again, it goes on where it was', async
   t.equal(last()?.text, 'one\ntwo\n')
 })
 
-t.test('any text arrives whole, wherever reads and writes cut it', async t => {
+t.test('text arrives intact, wherever reads and writes split it', async t => {
   const piece = fc.array(fc.constantFrom('a', 'é', '漢', '🚀', '\n'), { maxLength: 40 })
   const cuts = fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 1, maxLength: 6 })
   await fc.assert(
@@ -135,7 +135,7 @@ t.test('any text arrives whole, wherever reads and writes cut it', async t => {
   )
 })
 
-t.test('a torn character waits for its rest; binary data does not hold up', async t => {
+t.test('a partial character is deferred, but binary data is not', async t => {
   t.strictSame(completeCharacters('abc', 3), { text: 'abc', sizeBytes: 3 })
   t.strictSame(completeCharacters('aé\uFFFD', 5), { text: 'aé', sizeBytes: 3 })
   t.strictSame(completeCharacters('\uFFFD', 3), { text: '', sizeBytes: 0 })
@@ -147,24 +147,21 @@ t.test('colours of a terminal are left out', async t => {
   t.equal(plainText('\u001b[1;31merror\u001b[0m: no\u001b[K'), 'error: no')
 })
 
-t.test(
-  'a refusal without words is told by its status, and tried again later each time',
-  async t => {
-    const { env, last } = follow(async () => reply(500, '\n'))
-    await env.advance(6999)
-    t.strictSame(last(), {
-      text: '',
-      startBytes: 0,
-      endBytes: 0,
-      status: 'failed',
-      problem: 'the master responded with HTTP 500',
-      restarted: false,
-    })
-    t.equal(env.requested.length, 3, 'at 0, 1 and 3 s')
-  },
-)
+t.test('an empty error response is reported by its status, and retried with backoff', async t => {
+  const { env, last } = follow(async () => reply(500, '\n'))
+  await env.advance(6999)
+  t.strictSame(last(), {
+    text: '',
+    startBytes: 0,
+    endBytes: 0,
+    status: 'failed',
+    problem: 'the master responded with HTTP 500',
+    restarted: false,
+  })
+  t.equal(env.requested.length, 3, 'at 0, 1 and 3 s')
+})
 
-t.test('a tail that is stopped during a request shows nothing of it, and asks no more', async t => {
+t.test('a response that arrives after stop is ignored', async t => {
   const big = fileOf(() => utf8('x'.repeat(3 * STEP_BYTES)))
   for (const [answer, looksBack] of [
     [big, false],
@@ -185,26 +182,23 @@ t.test('a tail that is stopped during a request shows nothing of it, and asks no
   }
 })
 
-t.test(
-  'a tail asks for nothing that it has, and does not press for what the agent does not give',
-  async t => {
-    const { env, tail, last } = follow(fileOf(() => utf8('text')))
-    tail.start()
-    await env.advance(0)
-    tail.earlier()
-    await env.advance(0)
-    t.strictSame(
-      env.requested.splice(0).map(path => path.split('&offset=')[1]),
-      ['-1', '0&length=4'],
-    )
-    env.answer = async () => reply(200, { offset: 9, data: '' })
-    await env.advance(1000)
-    t.equal(env.requested.length, 2)
-    t.match(last(), { endBytes: 4, restarted: false })
-  },
-)
+t.test('does not re-read loaded text, or loop on an empty read', async t => {
+  const { env, tail, last } = follow(fileOf(() => utf8('text')))
+  tail.start()
+  await env.advance(0)
+  tail.earlier()
+  await env.advance(0)
+  t.strictSame(
+    env.requested.splice(0).map(path => path.split('&offset=')[1]),
+    ['-1', '0&length=4'],
+  )
+  env.answer = async () => reply(200, { offset: 9, data: '' })
+  await env.advance(1000)
+  t.equal(env.requested.length, 2)
+  t.match(last(), { endBytes: 4, restarted: false })
+})
 
-t.test('a tail keeps as much as it may', async t => {
+t.test('fills the buffer up to its limit', async t => {
   let size = 0
   const { env, last } = follow(fileOf(() => utf8('x'.repeat(size))))
   await env.advance(0)

@@ -1,4 +1,4 @@
-// What the page makes of the master's state: rows, sums, warnings, timelines, addresses and words.
+// The pure functions behind the views: summary, alerts, timelines, URLs and status messages.
 
 import t from 'tap'
 import { type ListedTask, RECENT_SECONDS } from '../../../../src/messages/list.ts'
@@ -28,79 +28,81 @@ import { overviewOf } from '../../lists.ts'
 
 const atSeconds = 1_795_337_480
 
-t.test('the summary counts every state and cuts resources in three', async t => {
-  const state = cluster({
-    unreachable_slaves: 2,
-    slaves: [
-      agent(0, { used_resources: { cpus: 0.1, mem: 32 }, offered_resources: { cpus: 7.9 } }),
-      agent(1, { active: false, used_resources: { cpus: 5 } }),
-    ],
-    frameworks: [
-      framework(0, {
-        tasks: [task('TASK_RUNNING', atSeconds), task('TASK_RUNNING', atSeconds)],
-        completed_tasks: [task('TASK_GONE', atSeconds)],
-      }),
-    ],
-  })
-  const summary = summaryOf(overviewOf(state))
-  t.strictSame(summary.agents, { active: 1, inactive: 1, unreachable: 2 })
-  const count = (name: string) => summary.tasks.find(one => one.state === name)?.count
-  t.equal(count('TASK_RUNNING'), 2)
-  t.equal(count('TASK_LOST'), 0)
-  t.equal(count('TASK_GONE'), 1)
-  t.strictSame(summary.usage.cpus, { used: 0.1, offered: 7.9, free: 0, total: 8 })
-  t.strictSame(summary.usage.mem, { used: 32, offered: 0, free: 16_352, total: 16_384 })
-})
-
 t.test(
-  'concerns: nothing when all is well, else the worst first with the place to look',
+  'the summary counts every state, and splits resources into used, offered and free',
   async t => {
-    const well = overviewOf(cluster({ slaves: [agent(0)], frameworks: [framework(0)] }))
-    t.strictSame(alertsFor(well), [])
-    t.strictSame(alertsFor({ ...well, tasks: { TASK_UNREACHABLE: 1 } }), [], 'all are back')
-    const latest: ListedTask = {
-      ...{ id: 'x/y', name: 'latest', framework_id: 'F', framework: 'f', slave_id: 'S' },
-      ...{
-        state: 'TASK_FAILED',
-        role: '*',
-        user: 'root',
-        message: 'exited with status 1\n\nanon 7',
-      },
-      resources: { cpus: 1, gpus: 0, mem: 1, disk: 0 },
-    }
-    const alerts = alertsFor({
-      ...well,
-      agents: { active: 1, disconnected: 4, unreachable: 1, awaited: 1, unfit: 1 },
-      tasks: { TASK_UNREACHABLE: 1 },
-      failed: { count: 2, latest },
-      disconnected_agents: [0, 1, 2].map(n => ({ id: `S${n}`, hostname: 'node', port: 5050 + n })),
-      disconnected_frameworks: [{ id: 'F', name: 'f', tasks: 1, failover_timeout: 60 }],
-      refused: [{ address: '10.0.0.9:5051', reason: 'it does not know the cluster secret' }],
-    })
-    t.strictSame(
-      alerts.map(concern => concern.text),
-      [
-        '2 tasks failed in the last 15 min; the latest, “latest”: exited with status 1',
-        'The master rejects 10.0.0.9:5051: it does not know the cluster secret',
-        '1 agent is unreachable, affecting 1 task',
-        '4 agents disconnected: node:5050, node:5051, node:5052 and 1 more',
-        '1 agent cannot launch tasks',
-        '1 agent has not re-registered since the master started',
-        'Framework “f” is disconnected: 1 task will be killed unless it reconnects within 1 min of disconnecting',
+    const state = cluster({
+      unreachable_slaves: 2,
+      slaves: [
+        agent(0, { used_resources: { cpus: 0.1, mem: 32 }, offered_resources: { cpus: 7.9 } }),
+        agent(1, { active: false, used_resources: { cpus: 5 } }),
       ],
-    )
-    t.equal(RECENT_MS, RECENT_SECONDS * 1000, 'the page names the time that the master counts')
-    t.equal(alerts[0]?.href, '#/tasks/F/x%2Fy', 'the page chooses the file that says why')
-    const idle = { id: 'F', name: 'f', tasks: 0, failover_timeout: 60 }
-    t.match(
-      alertsFor({ ...well, disconnected_frameworks: [idle] }),
-      [{ text: /is disconnected$/ }],
-      'nothing is killed where nothing runs',
-    )
+      frameworks: [
+        framework(0, {
+          tasks: [task('TASK_RUNNING', atSeconds), task('TASK_RUNNING', atSeconds)],
+          completed_tasks: [task('TASK_GONE', atSeconds)],
+        }),
+      ],
+    })
+    const summary = summaryOf(overviewOf(state))
+    t.strictSame(summary.agents, { active: 1, inactive: 1, unreachable: 2 })
+    const count = (name: string) => summary.tasks.find(one => one.state === name)?.count
+    t.equal(count('TASK_RUNNING'), 2)
+    t.equal(count('TASK_LOST'), 0)
+    t.equal(count('TASK_GONE'), 1)
+    t.strictSame(summary.usage.cpus, { used: 0.1, offered: 7.9, free: 0, total: 8 })
+    t.strictSame(summary.usage.mem, { used: 32, offered: 0, free: 16_352, total: 16_384 })
   },
 )
 
-t.test('what a reader chose for a table is in the address, beside the view', async t => {
+t.test('alerts are sorted by severity, and empty for a healthy cluster', async t => {
+  const well = overviewOf(cluster({ slaves: [agent(0)], frameworks: [framework(0)] }))
+  t.strictSame(alertsFor(well), [])
+  t.strictSame(alertsFor({ ...well, tasks: { TASK_UNREACHABLE: 1 } }), [], 'all are back')
+  const latest: ListedTask = {
+    id: 'x/y',
+    name: 'latest',
+    framework_id: 'F',
+    framework: 'f',
+    slave_id: 'S',
+    state: 'TASK_FAILED',
+    role: '*',
+    user: 'root',
+    message: 'exited with status 1\n\nanon 7',
+    resources: { cpus: 1, gpus: 0, mem: 1, disk: 0 },
+  }
+  const alerts = alertsFor({
+    ...well,
+    agents: { active: 1, disconnected: 4, unreachable: 1, awaited: 1, unfit: 1 },
+    tasks: { TASK_UNREACHABLE: 1 },
+    failed: { count: 2, latest },
+    disconnected_agents: [0, 1, 2].map(n => ({ id: `S${n}`, hostname: 'node', port: 5050 + n })),
+    disconnected_frameworks: [{ id: 'F', name: 'f', tasks: 1, failover_timeout: 60 }],
+    refused: [{ address: '10.0.0.9:5051', reason: 'it does not know the cluster secret' }],
+  })
+  t.strictSame(
+    alerts.map(concern => concern.text),
+    [
+      '2 tasks failed in the last 15 min; the latest, “latest”: exited with status 1',
+      'The master rejects 10.0.0.9:5051: it does not know the cluster secret',
+      '1 agent is unreachable, affecting 1 task',
+      '4 agents disconnected: node:5050, node:5051, node:5052 and 1 more',
+      '1 agent cannot launch tasks',
+      '1 agent has not re-registered since the master started',
+      'Framework “f” is disconnected: 1 task will be killed unless it reconnects within 1 min of disconnecting',
+    ],
+  )
+  t.equal(RECENT_MS, RECENT_SECONDS * 1000, 'the page names the time that the master counts')
+  t.equal(alerts[0]?.href, '#/tasks/F/x%2Fy', 'the page chooses the file that says why')
+  const idle = { id: 'F', name: 'f', tasks: 0, failover_timeout: 60 }
+  t.match(
+    alertsFor({ ...well, disconnected_frameworks: [idle] }),
+    [{ text: /is disconnected$/ }],
+    'nothing is killed where nothing runs',
+  )
+})
+
+t.test('table settings are stored in the query of the URL hash', async t => {
   const hash = withQuery('#/agents', { 'agents.search': 'a b&c', 'agents.sort': '-cpus' })
   t.equal(hash, '#/agents?agents.search=a+b%26c&agents.sort=-cpus')
   t.equal(parseQuery(hash).get('agents.search'), 'a b&c')
@@ -110,14 +112,16 @@ t.test('what a reader chose for a table is in the address, beside the view', asy
   t.strictSame(parseRoute('#/tasks/F/what%3F?x=1'), parseRoute('#/tasks/F/what%3F'))
 })
 
-t.test('an address that was typed, or is old, shows the table as usual', async t => {
+t.test('invalid table settings fall back to the defaults', async t => {
   const usual = { title: 'name', descending: true }
   const chosen = (query: string) =>
     parseTableSettings(`#/agents?${query}`, 'agents', usual, ['cpus', 'name'])
   const plain = { search: '', sort: usual, page: 0 }
   t.strictSame(chosen(''), plain)
   t.strictSame(chosen('agents.search=a+b&agents.sort=-cpus&agents.page=3'), {
-    ...{ search: 'a b', sort: { title: 'cpus', descending: true }, page: 2 },
+    search: 'a b',
+    sort: { title: 'cpus', descending: true },
+    page: 2,
   })
   t.strictSame(chosen('agents.sort=name'), { ...plain, sort: { title: 'name', descending: false } })
   t.equal(chosen('agents.page=120').page, 119)
@@ -162,7 +166,7 @@ t.test('each view has a title of its own', async t => {
   )
 })
 
-t.test('the end of a task in a sentence, with counters apart', async t => {
+t.test('a status message is split into a sentence and details', async t => {
   const parts = (message: string) => {
     const { sentence, details } = parseStatusMessage(message)
     return [sentence, details]
@@ -181,10 +185,11 @@ t.test('the end of a task in a sentence, with counters apart', async t => {
   )
 })
 
-t.test('the largest part of any resource is the share', async t => {
+t.test('the dominant share is the largest share of any resource', async t => {
   const total = { cpus: 10, gpus: 0, mem: 1000, disk: 100 }
   t.strictSame(largestShare({ cpus: 1, gpus: 5, mem: 500, disk: 20 }, total), {
-    ...{ share: 0.5, name: 'mem' },
+    share: 0.5,
+    name: 'mem',
   })
   t.strictSame(largestShare({ disk: 1 }, total), { share: 0.01, name: 'disk' })
   t.strictSame(largestShare({}, total), { share: 0, name: 'cpus' })
@@ -192,7 +197,7 @@ t.test('the largest part of any resource is the share', async t => {
   t.strictSame(usageOf(3, 2, 4), { used: 3, offered: 2, free: 0, total: 4 })
 })
 
-t.test('agents and frameworks that are away do not count as present', async t => {
+t.test('absent agents and completed frameworks are not counted', async t => {
   const overview = {
     ...overviewOf(cluster()),
     agents: { active: 1, draining: 2, disconnected: 4, awaited: 8, unreachable: 16, gone: 32 },
@@ -235,7 +240,7 @@ t.test('sandbox paths: the executor’s id is the task’s for a command', async
   t.equal(sandboxPath(own, ''), `${folder}/e1/runs/latest`)
 })
 
-t.test('every task has an address, whatever its ids and files are called', async t => {
+t.test('task URLs round-trip for any ID and path', async t => {
   const name = fc.string({ minLength: 1, unit: 'grapheme' })
   const path = fc.array(
     name.filter(part => !part.includes('/')),
@@ -251,7 +256,7 @@ t.test('every task has an address, whatever its ids and files are called', async
   )
 })
 
-t.test('addresses of the views', async t => {
+t.test('parses the URL of each view', async t => {
   t.strictSame(parseRoute(''), { page: 'overview' })
   t.strictSame(parseRoute('#/'), { page: 'overview' })
   t.strictSame(parseRoute('#/agents'), { page: 'agents' })
@@ -264,13 +269,13 @@ t.test('addresses of the views', async t => {
   }
 })
 
-t.test('which states are an end; a state unknown to the page is none', async t => {
+t.test('identifies terminal states, and treats unknown states as non-terminal', async t => {
   for (const state of ['TASK_OF_TOMORROW', 'TASK_RUNNING', 'TASK_KILLING', 'TASK_UNREACHABLE'])
     t.notOk(isTerminal(state), state)
   for (const state of ['TASK_FINISHED', 'TASK_KILLED', 'TASK_LOST']) t.ok(isTerminal(state), state)
 })
 
-t.test('an address may lack its marks or have spare slashes, but no part too many', async t => {
+t.test('a URL may omit # or have extra slashes, but no extra segments', async t => {
   for (const hash of ['#roles', '/roles', 'roles', '#//roles/'])
     t.strictSame(parseRoute(hash), { page: 'roles' }, hash)
   t.strictSame(parseRoute('#/roles/100%'), { page: 'role', name: '100%' })
@@ -288,7 +293,7 @@ t.test('an address may lack its marks or have spare slashes, but no part too man
   t.equal(parseQuery('#/?a=b?c').get('a'), 'b?c')
 })
 
-t.test('only Mesos’ own message about memory is put in other words', async t => {
+t.test('only Mesos’ out-of-memory message is rephrased', async t => {
   const message = 'Memory limit exceeded: Requested: 1.5MB Maximum Used: 2MBit'
   t.match(parseStatusMessage(message).sentence, 'killed at 2MBit, with a limit of 1.5MB')
   t.strictSame(parseStatusMessage(`No: ${message}`), { sentence: `No: ${message}`, details: '' })
@@ -298,22 +303,19 @@ t.test('only Mesos’ own message about memory is put in other words', async t =
   })
 })
 
-t.test(
-  'a difference of clocks counts from three seconds on, and stays while answers fit to it',
-  async t => {
-    const skew = (ahead: number, previous: number) => skewOf(1e6 + ahead, 1e6, previous)
-    t.strictSame(
-      [2999, 3000, -2999, -3000].map(ahead => skew(ahead, 0)),
-      [0, 3000, 0, -3000],
-    )
-    t.strictSame(
-      [12_999, 13_000, 7001, 7000].map(ahead => skew(ahead, 10_000)),
-      [10_000, 13_000, 10_000, 7000],
-    )
-    t.equal(skew(2000, 4000), 0)
-    t.equal(skewOf(undefined, 1e6, 10_000), 10_000)
-  },
-)
+t.test('clock skew counts from three seconds, and is stable within the tolerance', async t => {
+  const skew = (ahead: number, previous: number) => skewOf(1e6 + ahead, 1e6, previous)
+  t.strictSame(
+    [2999, 3000, -2999, -3000].map(ahead => skew(ahead, 0)),
+    [0, 3000, 0, -3000],
+  )
+  t.strictSame(
+    [12_999, 13_000, 7001, 7000].map(ahead => skew(ahead, 10_000)),
+    [10_000, 13_000, 10_000, 7000],
+  )
+  t.equal(skew(2000, 4000), 0)
+  t.equal(skewOf(undefined, 1e6, 10_000), 10_000)
+})
 
 t.test('a resource that is missing counts as none', async t => {
   const all = { cpus: 1, gpus: 2, mem: 3, disk: 4 }

@@ -1,4 +1,4 @@
-// The pages of an agent and of a framework: their facts, their offers, a drain, and the questions before a change.
+// The agent and framework pages: details, offers, drains and confirmation dialogs.
 
 import t from 'tap'
 import type { AgentDrain } from '../../../../src/messages/draining.ts'
@@ -22,7 +22,7 @@ const openAgent = (more: Partial<ListedAgent>, answers: Record<string, unknown> 
 const openFramework = (more: Partial<ListedFramework>, answers: Record<string, unknown> = {}) =>
   visit('#/frameworks/F', { frameworks: [listedFramework(more)], answers })
 
-t.test('an agent that is away has no use, no address and no offers, but a note', async t => {
+t.test('an absent agent shows a note instead of usage, address and offers', async t => {
   const answers = {
     'why?agent=S': NO_REASONS,
     'slaves?slave_id=S': { slaves: [{ version: '1.2.3', resources: {} }] },
@@ -67,19 +67,15 @@ t.test('an agent that is away has no use, no address and no offers, but a note',
   })
 })
 
-t.test('an agent shows since when it is there, and how full it is', async t => {
+t.test('an agent shows its registration time and usage', async t => {
   const { page } = await openAgent(
     {
-      ...{
-        registered_time: minutesAgo(9),
-        reregistered_time: minutesAgo(4),
-        attributes: { rack: 'r1' },
-      },
-      ...{
-        resources: amounts(8, 0, 512, 100),
-        used_resources: amounts(2, 0, 256, 20),
-        offered_resources: amounts(1, 0, 56, 30),
-      },
+      registered_time: minutesAgo(9),
+      reregistered_time: minutesAgo(4),
+      attributes: { rack: 'r1' },
+      resources: amounts(8, 0, 512, 100),
+      used_resources: amounts(2, 0, 256, 20),
+      offered_resources: amounts(1, 0, 56, 30),
     },
     {
       'slaves?slave_id=S': {
@@ -102,7 +98,7 @@ t.test('an agent shows since when it is there, and how full it is', async t => {
   ])
 })
 
-t.test('the questions about an agent count its tasks, and know whether it is away', async t => {
+t.test('an agent’s confirmations count its tasks, and mention a lost connection', async t => {
   const agent = await openAgent({})
   const requested = async (button: string, state: AgentState, tasks: number) => {
     agent.server.agents = [listedAgent({ state, tasks })]
@@ -155,7 +151,7 @@ t.test('the questions about an agent count its tasks, and know whether it is awa
   )
 })
 
-t.test('a drain says how far it is, on the page of its own agent only', async t => {
+t.test('drain progress appears only on the page of its agent', async t => {
   const { page, server } = await openAgent({ state: 'draining' })
   const shown = async (more: Partial<AgentDrain>) => {
     const drain = {
@@ -193,7 +189,7 @@ t.test('a drain says how far it is, on the page of its own agent only', async t 
   t.strictSame(textsOf(page, 'Drains'), [`Drains 1 [S](#/agents/S) ${drained}`])
 })
 
-t.test('the facts of a framework leave out what it does not have', async t => {
+t.test('a framework’s details omit missing fields', async t => {
   const answers = { 'why?framework=F': NO_REASONS }
   const { page } = await openFramework({}, answers)
   const least = {
@@ -211,33 +207,30 @@ t.test('the facts of a framework leave out what it does not have', async t => {
   ])
   const ended = await openFramework(
     {
-      ...{
-        state: 'completed',
-        roles: ['web/eu', 'db'],
-        user: 'ann',
-        principal: 'ops',
-        hostname: 'box',
-        webui_url: 'https://shop/',
-      },
-      ...{
-        used_resources: amounts(2, 0, 64),
-        registered_time: minutesAgo(9),
-        reregistered_time: minutesAgo(8),
-        unregistered_time: minutesAgo(7),
-      },
+      state: 'completed',
+      roles: ['web/eu', 'db'],
+      user: 'ann',
+      principal: 'ops',
+      hostname: 'box',
+      webui_url: 'https://shop/',
+      used_resources: amounts(2, 0, 64),
+      registered_time: minutesAgo(9),
+      reregistered_time: minutesAgo(8),
+      unregistered_time: minutesAgo(7),
     },
     answers,
   )
   t.strictSame(factsOf(ended.page), {
     ...least,
-    ...{
-      Roles: '[web/eu](#/roles/web%2Feu)[db](#/roles/db)',
-      User: 'ann',
-      Principal: 'ops',
-      Host: 'box',
-    },
-    ...{ 'Web page': '[https://shop/](https://shop/)', 'Resources in use': '2 CPUs, 64 MB memory' },
-    ...{ Registered: '9 min ago', 'Re-registered': '8 min ago', Unregistered: '7 min ago' },
+    Roles: '[web/eu](#/roles/web%2Feu)[db](#/roles/db)',
+    User: 'ann',
+    Principal: 'ops',
+    Host: 'box',
+    'Web page': '[https://shop/](https://shop/)',
+    'Resources in use': '2 CPUs, 64 MB memory',
+    Registered: '9 min ago',
+    'Re-registered': '8 min ago',
+    Unregistered: '7 min ago',
   })
   t.strictSame(textsOf(ended.page, 'title'), ['shop {ended ■ Completed}'])
   t.strictSame(outlineOf(ended.page).slice(2), ['facts boxed', ...TASKS])
@@ -254,7 +247,7 @@ t.test('a framework shows its own tasks only', async t => {
   t.strictSame(new Table(page, 'Active tasks').names, ['till'])
 })
 
-t.test('the question before the end of a framework counts its tasks', async t => {
+t.test('the teardown confirmation counts the framework’s tasks', async t => {
   const requested = async (tasks: number) => confirm(await openFramework({ tasks }), 'Tear down…')
   t.match(await requested(0), {
     prompt: /shop is removed permanently\. It has no tasks\. .* Cancel Tear down the framework$/,
@@ -285,7 +278,7 @@ const WHY = {
   ],
 }
 
-t.test('an agent says to whom it is offered, and why not to others', async t => {
+t.test('an agent shows which frameworks get offers, and why others do not', async t => {
   const { page } = await openAgent({}, { 'why?agent=S': WHY })
   const table = new Table(page, 'Who gets offers for this agent')
   t.strictSame(table.rows, [
@@ -325,7 +318,7 @@ t.test('an agent says to whom it is offered, and why not to others', async t => 
   t.strictSame(await table.finds('bank', 'free'), { bank: ['2'], free: ['3'] })
 })
 
-t.test('a framework says on how many agents each reason holds', async t => {
+t.test('a framework shows the number of agents for each reason', async t => {
   const { page } = await openFramework({}, { 'why?framework=F': WHY })
   const table = new Table(page, 'What is offered, and what limits offers')
   t.strictSame(table.column('Agents'), ['2', '1,200', '1'])

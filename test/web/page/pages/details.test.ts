@@ -1,4 +1,4 @@
-// Views of single tasks, drains, roles, reservations, maintenance and masters, as markup: each says what is, and why something waits.
+// The rendered markup of tasks, drains, roles, reservations, maintenance and masters.
 
 import t from 'tap'
 import type { ListedAgent, ListedFramework } from '../../../../src/messages/list.ts'
@@ -30,7 +30,7 @@ const taskMarkup = (shown: Task, more: Partial<TaskDetails> = {}, others = {}) =
 }
 const taskPage = (...all: Parameters<typeof taskMarkup>) => textOf(taskMarkup(...all))
 
-t.test('a running task shows its command, use, and what comes next', async t => {
+t.test('a running task shows its command, usage and deadlines', async t => {
   const command = {
     shell: false,
     value: '/bin/serve',
@@ -66,7 +66,7 @@ t.test('a running task shows its command, use, and what comes next', async t => 
   t.match(old, 'The command is unavailable: its agent is away.')
 })
 
-t.test('a failed task says first why it ended, and cannot be killed', async t => {
+t.test('a failed task shows its failure reason first, and cannot be killed', async t => {
   const message =
     'Memory limit exceeded: Requested: 64MB Maximum Used: 63MB\n\nMEMORY STATISTICS: \nanon 7'
   const failed = task('TASK_FAILED', now - 60)
@@ -84,34 +84,37 @@ t.test('a failed task says first why it ended, and cannot be killed', async t =>
   t.match(exited, /Starting .* for 2 s .*Running .* for 2 s .*Failed/)
 })
 
-t.test(
-  'a failed task whose sandbox cannot be read shows the output that the master has kept',
-  async t => {
-    const failed = task('TASK_FAILED', now - 60)
-    const files = new URLSearchParams({ agent_id: agentId(0), path: sandboxPath(failed, '') })
-    const output = `task/output?${new URLSearchParams({ framework: frameworkId(0), task: 't1' })}`
-    const kept = { stdout: { data: 'begun', total: 5 }, stderr: { data: 'no space', total: 2048 } }
-    const markup = (status: number) =>
-      taskMarkup(failed, {}, { [`files/browse?${files}`]: new Refused(status, ''), [output]: kept })
-    const page = (status: number) => textOf(markup(status))
-    t.match(markup(404), /aria-current="page"[^>]*>stderr</, 'the tab names the file that is shown')
-    t.match(page(404), /is unavailable\. .* the last 8 B of 2 KB\. no space/)
-    t.notMatch(page(0), 'no space', 'a master that does not answer says nothing about the sandbox')
-  },
-)
+t.test('a failed task with an unreadable sandbox shows the saved output', async t => {
+  const failed = task('TASK_FAILED', now - 60)
+  const files = new URLSearchParams({ agent_id: agentId(0), path: sandboxPath(failed, '') })
+  const output = `task/output?${new URLSearchParams({ framework: frameworkId(0), task: 't1' })}`
+  const kept = { stdout: { data: 'begun', total: 5 }, stderr: { data: 'no space', total: 2048 } }
+  const markup = (status: number) =>
+    taskMarkup(failed, {}, { [`files/browse?${files}`]: new Refused(status, ''), [output]: kept })
+  const page = (status: number) => textOf(markup(status))
+  t.match(markup(404), /aria-current="page"[^>]*>stderr</, 'the tab names the file that is shown')
+  t.match(page(404), /is unavailable\. .* the last 8 B of 2 KB\. no space/)
+  t.notMatch(page(0), 'no space', 'a master that does not answer says nothing about the sandbox')
+})
 
-t.test('files of a sandbox say how large they are, and when they changed', t => {
+t.test('sandbox files show their size and modification time', t => {
   const shown = task('TASK_RUNNING', now)
   const files = new URLSearchParams({ agent_id: agentId(0), path: sandboxPath(shown, '') })
   const entry = (name: string, mtime: number, mode = '-rw-r--r--') => ({
-    ...{ path: `${sandboxPath(shown, '')}/${name}`, size: 2048 },
-    ...{ mtime, mode },
+    path: `${sandboxPath(shown, '')}/${name}`,
+    size: 2048,
+    mtime,
+    mode,
   })
   const browsed = [entry('new', now - 60), entry('data', now - 7200, 'drwxr-xr-x')]
   const page = textOf(
     html(`#/tasks/${frameworkId(0)}/${shown.id}/browse`, state, {
       [`task?${new URLSearchParams({ framework: frameworkId(0), task: shown.id })}`]: {
-        ...{ task: shown, framework: 'shop', hostname: 'node-0', port: 5051, deadlines: [] },
+        task: shown,
+        framework: 'shop',
+        hostname: 'node-0',
+        port: 5051,
+        deadlines: [],
       },
       [`files/browse?${files}`]: browsed,
     }),
@@ -126,19 +129,19 @@ const listedAgent = (
   state: ListedAgent['state'],
   more: Partial<ListedAgent> = {},
 ): ListedAgent => ({
-  ...{
-    id: agentId(0),
-    hostname: 'node-0',
-    port: 5051,
-    state,
-    tasks: 2,
-    attributes: { rack: 'r1' },
-  },
-  ...{ resources: { ...amounts, cpus: 4 }, used_resources: amounts, offered_resources: amounts },
+  id: agentId(0),
+  hostname: 'node-0',
+  port: 5051,
+  state,
+  tasks: 2,
+  attributes: { rack: 'r1' },
+  resources: { ...amounts, cpus: 4 },
+  used_resources: amounts,
+  offered_resources: amounts,
   ...more,
 })
 
-t.test('an agent has the buttons of its state, also if it is away', async t => {
+t.test('an agent has the buttons for its state, also when it is unreachable', async t => {
   const path = `list/agents?id=${agentId(0)}`
   const page = (state: ListedAgent['state'], more = {}) =>
     text(`#/agents/${agentId(0)}`, { [path]: { rows: [listedAgent(state, more)] } })
@@ -166,9 +169,18 @@ t.test('an agent has the buttons of its state, also if it is away', async t => {
 
 t.test('a framework links to its page only by http', async t => {
   const framework = (more: Partial<ListedFramework>): ListedFramework => ({
-    ...{ id: 'F', name: 'shop', state: 'disconnected', hostname: 'h', user: 'u', principal: '' },
-    ...{ roles: ['web'], tasks: 3, failover_timeout: 60, webui_url: '' },
-    ...{ used_resources: { ...amounts, cpus: 1 }, offered_resources: amounts },
+    id: 'F',
+    name: 'shop',
+    state: 'disconnected',
+    hostname: 'h',
+    user: 'u',
+    principal: '',
+    roles: ['web'],
+    tasks: 3,
+    failover_timeout: 60,
+    webui_url: '',
+    used_resources: { ...amounts, cpus: 1 },
+    offered_resources: amounts,
     ...more,
   })
   const page = (more: Partial<ListedFramework>) =>
@@ -182,10 +194,11 @@ t.test('a framework links to its page only by http', async t => {
   t.notMatch(page({ webui_url: 'javascript:alert(1)' }), 'javascript')
 })
 
-t.test('a drain names what is left, and what it waits for', async t => {
+t.test('a drain shows the remaining tasks and what it waits for', async t => {
   const drain = {
     agent_id: agentId(0),
-    ...{ hostname: 'node-0', port: 5051 },
+    hostname: 'node-0',
+    port: 5051,
     state: 'draining',
     since: now - 60,
     mark_gone: false,
@@ -217,7 +230,7 @@ t.test('a drain names what is left, and what it waits for', async t => {
   }
 })
 
-t.test('maintenance lists machines with what frameworks said', async t => {
+t.test('maintenance lists machines with the responses of frameworks', async t => {
   const start = (seconds: number) => ({ nanoseconds: seconds * 1e9 })
   const window = (hostname: string, at: number) => ({
     machine_ids: [{ hostname, ip: hostname }],
@@ -260,10 +273,11 @@ t.test('roles show their share, weight and quota', async t => {
   t.match(text('#/roles/x', { roles: { roles: [role] } }), /This role has no frameworks/)
 })
 
-t.test('reservations say who may use them, and all that giving back means', async t => {
+t.test('reservations show their users, and the effect of releasing them', async t => {
   const common = {
     agent_id: agentId(0),
-    ...{ hostname: 'node-0', port: 5051 },
+    hostname: 'node-0',
+    port: 5051,
     static: false,
     frameworks: [],
     in_use: false,
@@ -280,7 +294,8 @@ t.test('reservations say who may use them, and all that giving back means', asyn
       type: 'GROW_VOLUME',
       state: 'OPERATION_PENDING',
       agent_id: agentId(0),
-      ...{ hostname: 'node-0', port: 5052 },
+      hostname: 'node-0',
+      port: 5052,
       role: 'db',
       volumes: [],
       waits_for: 'the agent is away',
@@ -306,7 +321,7 @@ t.test('reservations say who may use them, and all that giving back means', asyn
   t.match(page, /Grow volume Pending node-0:5052 db .*an operator the agent is away/)
 })
 
-t.test('masters show who leads, who votes and who is behind', async t => {
+t.test('masters show the leader, voting status and lag', async t => {
   const leader = {
     leader: { hostname: 'm1', port: 5050, pid: 'master@m1:5050' },
     masters: ['m4:5050'],
@@ -331,7 +346,7 @@ t.test('masters show who leads, who votes and who is behind', async t => {
   t.match(text('#/masters', alone), /keeps its registry in memory only/)
 })
 
-t.test('a question names how many tasks end, and asks the master for just that', async t => {
+t.test('a confirmation counts the affected tasks, and builds the matching request', async t => {
   const target = { id: 'S1', host: 'node-1', tasks: 12, isAway: false }
   const says = (name: string, value: object) => textOf(ask(name, value).markup)
   t.match(
@@ -372,7 +387,7 @@ t.test('a question names how many tasks end, and asks the master for just that',
   })
 })
 
-t.test('what users wrote stays text', async t => {
+t.test('user input is escaped', async t => {
   const evil = '<img src=x onerror=alert(1)>'
   const command = {
     shell: true,

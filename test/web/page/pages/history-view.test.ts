@@ -1,4 +1,4 @@
-// The dashboard's view of the past: the agents that the registry knew at a position of the log.
+// The historical view: the agents in the registry at a log position.
 
 import { resolve } from 'node:path'
 import { build } from 'esbuild'
@@ -38,8 +38,14 @@ const { render } = await import(`data:text/javascript;base64,${code}`)
 
 const NONE = { cpus: 0, gpus: 0, mem: 0, disk: 0 }
 const row = (more: Partial<ListedAgent>): ListedAgent => ({
-  ...{ id: 'S1', hostname: 'node', port: 5051, state: 'active', tasks: 0 },
-  ...{ resources: { ...NONE, cpus: 8, mem: 2048 }, used_resources: NONE, offered_resources: NONE },
+  id: 'S1',
+  hostname: 'node',
+  port: 5051,
+  state: 'active',
+  tasks: 0,
+  resources: { ...NONE, cpus: 8, mem: 2048 },
+  used_resources: NONE,
+  offered_resources: NONE,
   attributes: { rack: 'r1' },
   ...more,
 })
@@ -56,7 +62,7 @@ function seen(hash: string, rows?: readonly ListedAgent[]) {
   return { text: textOf(render(hash, overview, new FakeEnv(), get)), requested }
 }
 
-t.test('an agent as the registry knew it', async t => {
+t.test('shows an agent as stored in the registry', async t => {
   const here = seen('#/agents/S1', [row({})])
   t.strictSame([...new Set(here.requested)], ['list/agents?position=7&id=S1'])
   t.match(here.text, /node:5051 .*CPUs 8 Memory 2.* Attributes .*rack/)
@@ -76,7 +82,7 @@ t.test('an agent as the registry knew it', async t => {
   t.notMatch(waiting, /not in the registry/)
 })
 
-t.test('counts of agents, and nothing of what the log does not keep', async t => {
+t.test('shows agent counts, and explains that other views have no history', async t => {
   const { text } = seen('#/', [])
   t.match(text, /^Historical overview Admitted agents .*Unreachable 3 Gone 2 CPUs 12 Memory/)
   t.match(seen('#/agents', []).text, /^Historical agents/)

@@ -1,4 +1,4 @@
-// The overview, and the tables of tasks, agents, frameworks and offers: every column, and its order at the master.
+// The overview, and the columns and sort orders of the task, agent, framework and offer tables.
 
 import t from 'tap'
 import type { ListedOffer, Overview } from '../../../../src/messages/list.ts'
@@ -84,7 +84,7 @@ t.test('tasks are listed as active, unreachable or completed', async t => {
   t.equal(viewOf(page).querySelector('time')!.getAttribute('title'), iso(started))
 })
 
-t.test('the master knows the order of each column of tasks', async t => {
+t.test('the master can sort by each task column', async t => {
   const state = 'TASK_FAILED'
   const tasks = [
     listedTask({
@@ -112,29 +112,30 @@ t.test('the master knows the order of each column of tasks', async t => {
   const { page } = await visit('#/', { tasks })
   const [ab, ba] = ['a, then b', 'b, then a']
   t.strictSame(await new Table(page, 'Completed tasks').orders(), {
-    ...{
-      Task: ab,
-      'Task ID': ba,
-      Framework: ab,
-      Role: ba,
-      State: ab,
-      Message: ba,
-      Started: ab,
-      Stopped: ba,
-      Host: ab,
-    },
+    Task: ab,
+    'Task ID': ba,
+    Framework: ab,
+    Role: ba,
+    State: ab,
+    Message: ba,
+    Started: ab,
+    Stopped: ba,
+    Host: ab,
   })
 })
 
-t.test('agents are listed with what they use, and those that are away apart', async t => {
+t.test('agents are listed with their usage, and absent agents separately', async t => {
   const away = (id: string, state: 'unreachable' | 'gone', minutes: number) =>
     listedAgent({ id, state, hostname: '', port: undefined, since: minutesAgo(minutes) })
   const agents = [
     listedAgent({ id: 'R', hostname: 'other', state: 'draining', registered_time: minutesAgo(3) }),
     listedAgent({
-      ...{ tasks: 1200, attributes: { rack: 'r1', level: 2 } },
-      ...{ resources: amounts(8, 2, 4096, 500), used_resources: amounts(2, 3, 512, 50) },
-      ...{ registered_time: minutesAgo(9), reregistered_time: minutesAgo(4) },
+      tasks: 1200,
+      attributes: { rack: 'r1', level: 2 },
+      resources: amounts(8, 2, 4096, 500),
+      used_resources: amounts(2, 3, 512, 50),
+      registered_time: minutesAgo(9),
+      reregistered_time: minutesAgo(4),
     }),
     ...[away('U1', 'unreachable', 7), away('U2', 'unreachable', 6), away('G', 'gone', 5)],
   ]
@@ -186,21 +187,20 @@ t.test('agents are listed with what they use, and those that are away apart', as
   t.strictSame(new Table(page, 'Gone agents').rows, [row('G', '{ended ■ Gone}', '5 min ago')])
   const [node, other] = ['node:5051, then other:5051', 'other:5051, then node:5051']
   t.strictSame(await table.orders(), {
-    ...{
-      Host: other,
-      ID: other,
-      State: node,
-      'Active tasks': node,
-      CPUs: node,
-      GPUs: node,
-      Mem: node,
-      Disk: node,
-    },
-    ...{ Registered: other, 'Re-registered': 'node:5051, then node:5051' },
+    Host: other,
+    ID: other,
+    State: node,
+    'Active tasks': node,
+    CPUs: node,
+    GPUs: node,
+    Mem: node,
+    Disk: node,
+    Registered: other,
+    'Re-registered': 'node:5051, then node:5051',
   })
 })
 
-t.test('a column says on which screens it has room, and where it stands on a phone', async t => {
+t.test('columns have classes for their breakpoints and card positions', async t => {
   const { page } = await visit('#/', { tasks: [listedTask()] })
   const { section } = new Table(page, 'Active tasks')
   const classes = [
@@ -222,12 +222,14 @@ t.test('frameworks are listed with their share, the latest first', async t => {
   const frameworks = [
     listedFramework({ id: 'E', name: '', state: 'inactive', registered_time: minutesAgo(20) }),
     listedFramework({
-      ...{ hostname: 'box', user: 'ann', principal: 'ops', roles: ['web', 'db'], tasks: 3 },
-      ...{
-        used_resources: amounts(1, 2, 512, 10),
-        registered_time: minutesAgo(9),
-        reregistered_time: minutesAgo(4),
-      },
+      hostname: 'box',
+      user: 'ann',
+      principal: 'ops',
+      roles: ['web', 'db'],
+      tasks: 3,
+      used_resources: amounts(1, 2, 512, 10),
+      registered_time: minutesAgo(9),
+      reregistered_time: minutesAgo(4),
     }),
     ...[8, 7].map(minutes =>
       listedFramework({
@@ -278,13 +280,12 @@ t.test('frameworks are listed with their share, the latest first', async t => {
   t.strictSame(
     new Table(page, 'Completed frameworks').rows,
     [7, 8].map(minutes => ({
-      ...{
-        Name: `[shop](#/frameworks/C${minutes})`,
-        ID: `C${minutes}`,
-        State: '{ended ■ Completed}',
-        ...nobody,
-      },
-      ...{ Registered: '30 min ago', Unregistered: `${minutes} min ago` },
+      Name: `[shop](#/frameworks/C${minutes})`,
+      ID: `C${minutes}`,
+      State: '{ended ■ Completed}',
+      ...nobody,
+      Registered: '30 min ago',
+      Unregistered: `${minutes} min ago`,
     })),
   )
   const [shop, nameless, always] = [
@@ -293,24 +294,20 @@ t.test('frameworks are listed with their share, the latest first', async t => {
     'shop, then shop',
   ]
   t.strictSame(await table.orders(), {
-    ...{
-      Name: nameless,
-      ID: nameless,
-      State: shop,
-      Host: always,
-      User: nameless,
-      Roles: always,
-      Principal: always,
-    },
-    ...{
-      'Active tasks': shop,
-      CPUs: shop,
-      GPUs: shop,
-      Mem: shop,
-      Disk: shop,
-      Registered: shop,
-      'Re-registered': always,
-    },
+    Name: nameless,
+    ID: nameless,
+    State: shop,
+    Host: always,
+    User: nameless,
+    Roles: always,
+    Principal: always,
+    'Active tasks': shop,
+    CPUs: shop,
+    GPUs: shop,
+    Mem: shop,
+    Disk: shop,
+    Registered: shop,
+    'Re-registered': always,
   })
 })
 
@@ -336,7 +333,7 @@ t.test(
   },
 )
 
-t.test('offers are listed with who holds them', async t => {
+t.test('offers are listed with their framework', async t => {
   const first: ListedOffer = {
     id: 'O1',
     framework_id: 'F',
@@ -402,7 +399,7 @@ t.test('an empty table says why it is empty, or what to do', async t => {
   ])
 })
 
-t.test('the overview counts agents and tasks, and shows how full the cluster is', async t => {
+t.test('the overview shows agent and task counts, and resource usage', async t => {
   const resources = {
     total: amounts(8, 0, 1024, 100),
     used: amounts(2, 0, 1024),
@@ -461,7 +458,7 @@ t.test('the overview counts agents and tasks, and shows how full the cluster is'
   ])
 })
 
-t.test('each trouble leads to the place where it can be seen', async t => {
+t.test('each alert links to its details', async t => {
   const { page, server } = await visit('#/')
   const troubles = async (overview: Partial<Overview>) => {
     server.overview = overview
@@ -473,11 +470,9 @@ t.test('each trouble leads to the place where it can be seen', async t => {
   const refused = ['a:1', 'b:1', 'c:1'].map(address => ({ address, reason: 'no secret' }))
   t.strictSame(
     await troubles({
-      ...{
-        agents: { active: 1, unreachable: 2, awaited: 2, unfit: 2 },
-        refused,
-        disconnected_agents: named(1),
-      },
+      agents: { active: 1, unreachable: 2, awaited: 2, unfit: 2 },
+      refused,
+      disconnected_agents: named(1),
       failed: { count: 1, latest: listedTask({ state: 'TASK_GONE_BY_OPERATOR' }) },
       disconnected_frameworks: [{ id: 'F', name: 'shop', tasks: 0, failover_timeout: 1 }],
     }),
@@ -500,7 +495,7 @@ t.test('each trouble leads to the place where it can be seen', async t => {
   ])
 })
 
-t.test('the top of the page names the master, and counts what is behind each link', async t => {
+t.test('the header shows the master’s details and the counts', async t => {
   const overview = {
     id: 'M',
     start_time: minutesAgo(90),
@@ -538,7 +533,7 @@ t.test('the header shows the version of the master, and its commit if known', as
   t.equal(await shown({ git_tag }), 'mesos-ts 0.2.0')
 })
 
-t.test('every view says that it waits for the master, and why the master refuses', async t => {
+t.test('every view has a loading state and an error state', async t => {
   const views = {
     '#/': 2,
     '#/agents': 1,
@@ -569,7 +564,7 @@ t.test('every view says that it waits for the master, and why the master refuses
   t.equal(visibleText(viewOf(waiting.page)), 'Loading…')
 })
 
-t.test('the past has agents with what they had, and nothing else', async t => {
+t.test('the historical view shows only agents and their resources', async t => {
   const past = {
     directory: '/log',
     first: 1,

@@ -9,18 +9,22 @@ import { Refused } from '../renderer.ts'
 import { amounts, inMinutes, minutesAgo, now, visit } from '../visit.ts'
 
 const role = (name: string, more: Partial<Role> = {}): Role => ({
-  ...{ name, weight: 1, quota: { guarantee: {}, limit: {}, consumed: {} } },
-  ...{ allocated: {}, offered: {}, reserved: {}, frameworks: [], ...more },
+  name,
+  weight: 1,
+  quota: { guarantee: {}, limit: {}, consumed: {} },
+  allocated: {},
+  offered: {},
+  reserved: {},
+  frameworks: [],
+  ...more,
 })
 const roles = [
   role('web', {
-    ...{
-      weight: 2.5,
-      allocated: { cpus: 2 },
-      offered: { mem: 64 },
-      reserved: { disk: 10 },
-      frameworks: ['F', 'G'],
-    },
+    weight: 2.5,
+    allocated: { cpus: 2 },
+    offered: { mem: 64 },
+    reserved: { disk: 10 },
+    frameworks: ['F', 'G'],
     quota: {
       guarantee: { cpus: 1, gpus: 1 },
       limit: { cpus: 2, mem: 128 },
@@ -32,7 +36,7 @@ const roles = [
 const QUOTA =
   '2 CPUs in use, guaranteed 1 CPU, limit 2 CPUs{unsure full} 0 GPUs in use, guaranteed 1 GPU 64 MB memory in use, limit 128 MB memory'
 
-t.test('roles are listed by name, with what they have', async t => {
+t.test('roles are listed by name, with their resources', async t => {
   const resources = { total: amounts(8), used: amounts(), offered: amounts() }
   const { page } = await visit('#/roles', {
     overview: { resources },
@@ -98,7 +102,12 @@ t.test('the page of a role explains offers only if a framework is in it', async 
 })
 
 const holding = (name: string, more: Partial<Holding> = {}): Holding => ({
-  ...{ agent_id: 'S', hostname: 'node', role: name, static: false, in_use: false, ...more },
+  agent_id: 'S',
+  hostname: 'node',
+  role: name,
+  static: false,
+  in_use: false,
+  ...more,
 })
 const users = (count: number) =>
   Array.from({ length: count }, (_, i) => ({ id: `F${i}`, name: `f${i}` }))
@@ -107,7 +116,7 @@ const openHoldings = (holdings: readonly Holding[], operations: readonly ListedO
     answers: { holdings: { holdings, giving_back: [] }, operations: { operations } },
   })
 
-t.test('reservations are listed with their users and their maker', async t => {
+t.test('reservations are listed with their frameworks and principal', async t => {
   const { page } = await openHoldings([
     holding('b', {
       amounts: { disk: 100 },
@@ -168,7 +177,7 @@ t.test('reservations are listed with their users and their maker', async t => {
   t.strictSame(outlineOf(page), ['visually-hidden', 'Reservations and volumes 3'])
 })
 
-t.test('operations under way are listed with who asked, and what they wait for', async t => {
+t.test('pending operations are listed with their requester and details', async t => {
   const common = { agent_id: 'S', waits_for: 'the agent is away' }
   const { page } = await openHoldings(
     [],
@@ -229,121 +238,125 @@ t.test('operations under way are listed with who asked, and what they wait for',
   t.strictSame(await table.finds('shop', 'node'), { shop: ['Create'], node: ['Reserve'] })
 })
 
-t.test('giving back names all that the role has on this agent, up to twenty', async t => {
-  const requested = async (holdings: readonly Holding[]) => {
-    const { prompt, isFinal, sends } = await confirm(await openHoldings(holdings), 'Release…')
-    return [
-      prompt!.replace(
-        'Release the reservations? These resources of a on node become available to all roles: ',
-        '',
-      ),
-      isFinal,
-      sends,
-    ]
-  }
-  const cpu = { amounts: { cpus: 1 } }
-  const others = [
-    holding('a', { agent_id: 'R' }),
-    holding('a', { static: true }),
-    holding('ab'),
-    holding('b/a'),
-  ]
-  const request = 'POST give-back role=a&agent=S'
-  t.strictSame(await requested([holding('a', cpu), ...others]), [
-    '1 CPU Cancel Release 1 reservation',
-    false,
-    `${request}&keep_data=true`,
-  ])
-  t.strictSame(await requested([holding('a', cpu), holding('a/b', { ...cpu, volume: 'v' })]), [
-    '1 CPU volume v, with all its data: 1 CPU (a/b) Cancel Release 2 reservations, and delete 1 volume',
-    true,
-    request,
-  ])
-  const many = async (length: number) =>
-    (await requested(Array.from({ length }, () => holding('a', cpu))))[0]
-  t.equal(await many(20), `${'1 CPU '.repeat(20)}Cancel Release 20 reservations`)
-  t.equal(await many(22), `${'1 CPU '.repeat(20)}and 2 more Cancel Release 22 reservations`)
-})
-
 t.test(
-  'machines of the schedule are listed by their start, with the answers of frameworks',
+  'the release confirmation lists up to twenty of the role’s reservations on the agent',
   async t => {
-    const time = (seconds: number) => ({ nanoseconds: seconds * 1e9 })
-    const window = (id: object, start: number, minutes?: number) => ({
-      machine_ids: [id],
-      unavailability: { start: time(start), ...(minutes && { duration: time(60 * minutes) }) },
-    })
-    const [a, b, c, d] = [
-      { hostname: 'a', ip: '10.0.0.1' },
-      { hostname: 'b', ip: '' },
-      { ip: 'c' },
-      { hostname: 'd' },
+    const requested = async (holdings: readonly Holding[]) => {
+      const { prompt, isFinal, sends } = await confirm(await openHoldings(holdings), 'Release…')
+      return [
+        prompt!.replace(
+          'Release the reservations? These resources of a on node become available to all roles: ',
+          '',
+        ),
+        isFinal,
+        sends,
+      ]
+    }
+    const cpu = { amounts: { cpus: 1 } }
+    const others = [
+      holding('a', { agent_id: 'R' }),
+      holding('a', { static: true }),
+      holding('ab'),
+      holding('b/a'),
     ]
-    const answers = (...all: string[]) => all.map(status => ({ status }))
-    const schedule = {
-      windows: [
-        window(c, inMinutes(20), 10),
-        window(a, minutesAgo(30.5), 20),
-        window(b, now),
-        window(d, minutesAgo(15.5), 91),
-        { unavailability: { start: time(0) } },
-      ],
-    }
-    const status = {
-      down_machines: [a],
-      draining_machines: [
-        { id: c, statuses: answers('ACCEPT', 'UNKNOWN', 'DECLINE') },
-        { id: d, statuses: answers('ACCEPT', 'DECLINE', 'DECLINE') },
-        { id: b },
-      ],
-    }
-    const { page } = await visit('#/maintenance', {
-      answers: { 'maintenance/schedule': schedule, 'maintenance/status': status },
-    })
-    const table = new Table(page, 'Machines')
-    const due = '{unsure ? Due, still up}'
-    t.strictSame(table.rows, [
-      {
-        Machine: 'a, 10.0.0.1',
-        State: '{ended ■ Down}',
-        Start: '30 min ago',
-        End: '10 min ago',
-        Duration: '20 min',
-        Frameworks: 'no response',
-      },
-      {
-        Machine: 'd',
-        State: due,
-        Start: '15 min ago',
-        End: 'in 1 h 15 min',
-        Duration: '1 h 31 min',
-        Frameworks: '1 accepted, 2 declined',
-      },
-      {
-        Machine: 'b',
-        State: due,
-        Start: 'just now',
-        End: 'never',
-        Duration: '–',
-        Frameworks: 'no response',
-      },
-      {
-        Machine: 'c',
-        State: '{waiting ◌ Scheduled}',
-        Start: 'in 20 min',
-        End: 'in 30 min',
-        Duration: '10 min',
-        Frameworks: '1 accepted, 1 declined',
-      },
+    const request = 'POST give-back role=a&agent=S'
+    t.strictSame(await requested([holding('a', cpu), ...others]), [
+      '1 CPU Cancel Release 1 reservation',
+      false,
+      `${request}&keep_data=true`,
     ])
-    const first = 'a, 10.0.0.1'
-    t.strictSame(await table.orders(), {
-      ...{ Machine: `${first}, then d`, State: `${first}, then c`, Start: `c, then ${first}` },
-      ...{ End: `d, then ${first}`, Duration: 'c, then d', Frameworks: `${first}, then d` },
-    })
-    t.strictSame(await table.finds('10.0'), { '10.0': [first] })
+    t.strictSame(await requested([holding('a', cpu), holding('a/b', { ...cpu, volume: 'v' })]), [
+      '1 CPU volume v, with all its data: 1 CPU (a/b) Cancel Release 2 reservations, and delete 1 volume',
+      true,
+      request,
+    ])
+    const many = async (length: number) =>
+      (await requested(Array.from({ length }, () => holding('a', cpu))))[0]
+    t.equal(await many(20), `${'1 CPU '.repeat(20)}Cancel Release 20 reservations`)
+    t.equal(await many(22), `${'1 CPU '.repeat(20)}and 2 more Cancel Release 22 reservations`)
   },
 )
+
+t.test('scheduled machines are listed by start time, with the responses of frameworks', async t => {
+  const time = (seconds: number) => ({ nanoseconds: seconds * 1e9 })
+  const window = (id: object, start: number, minutes?: number) => ({
+    machine_ids: [id],
+    unavailability: { start: time(start), ...(minutes && { duration: time(60 * minutes) }) },
+  })
+  const [a, b, c, d] = [
+    { hostname: 'a', ip: '10.0.0.1' },
+    { hostname: 'b', ip: '' },
+    { ip: 'c' },
+    { hostname: 'd' },
+  ]
+  const answers = (...all: string[]) => all.map(status => ({ status }))
+  const schedule = {
+    windows: [
+      window(c, inMinutes(20), 10),
+      window(a, minutesAgo(30.5), 20),
+      window(b, now),
+      window(d, minutesAgo(15.5), 91),
+      { unavailability: { start: time(0) } },
+    ],
+  }
+  const status = {
+    down_machines: [a],
+    draining_machines: [
+      { id: c, statuses: answers('ACCEPT', 'UNKNOWN', 'DECLINE') },
+      { id: d, statuses: answers('ACCEPT', 'DECLINE', 'DECLINE') },
+      { id: b },
+    ],
+  }
+  const { page } = await visit('#/maintenance', {
+    answers: { 'maintenance/schedule': schedule, 'maintenance/status': status },
+  })
+  const table = new Table(page, 'Machines')
+  const due = '{unsure ? Due, still up}'
+  t.strictSame(table.rows, [
+    {
+      Machine: 'a, 10.0.0.1',
+      State: '{ended ■ Down}',
+      Start: '30 min ago',
+      End: '10 min ago',
+      Duration: '20 min',
+      Frameworks: 'no response',
+    },
+    {
+      Machine: 'd',
+      State: due,
+      Start: '15 min ago',
+      End: 'in 1 h 15 min',
+      Duration: '1 h 31 min',
+      Frameworks: '1 accepted, 2 declined',
+    },
+    {
+      Machine: 'b',
+      State: due,
+      Start: 'just now',
+      End: 'never',
+      Duration: '–',
+      Frameworks: 'no response',
+    },
+    {
+      Machine: 'c',
+      State: '{waiting ◌ Scheduled}',
+      Start: 'in 20 min',
+      End: 'in 30 min',
+      Duration: '10 min',
+      Frameworks: '1 accepted, 1 declined',
+    },
+  ])
+  const first = 'a, 10.0.0.1'
+  t.strictSame(await table.orders(), {
+    Machine: `${first}, then d`,
+    State: `${first}, then c`,
+    Start: `c, then ${first}`,
+    End: `d, then ${first}`,
+    Duration: 'c, then d',
+    Frameworks: `${first}, then d`,
+  })
+  t.strictSame(await table.finds('10.0'), { '10.0': [first] })
+})
 
 t.test('without a schedule, maintenance says how to plan one', async t => {
   const { page } = await visit('#/maintenance', {
@@ -402,7 +415,7 @@ t.test(
   },
 )
 
-t.test('a master without others is not warned of their failure', async t => {
+t.test('a single master gets no fault tolerance warning', async t => {
   const seen = async (members: unknown) => {
     const { page } = await openMasters(members)
     const hasTable = outlineOf(page).some(part => part.startsWith('Masters'))

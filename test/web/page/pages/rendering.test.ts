@@ -1,5 +1,4 @@
-// The views as markup, without a browser: what they say when there is nothing to show, and that they
-// draw little when there is much.
+// The rendered markup of empty states, large tables and untrusted names.
 
 import t from 'tap'
 import { agent, agentId, cluster, framework, offer, task } from '../../fixtures.ts'
@@ -27,7 +26,7 @@ t.test('an empty cluster says what to do next', async t => {
   t.match(text(html('#/', idle)), /Healthy 1 agent active.*Run a task: mesos-execute/)
 })
 
-t.test('addresses of what is gone say so', async t => {
+t.test('unknown tasks, frameworks, agents and pages are reported as not found', async t => {
   const state = cluster()
   const nobody = { total: 0, offset: 0, rows: [] }
   const none = {
@@ -41,7 +40,7 @@ t.test('addresses of what is gone say so', async t => {
   t.match(text(html('#/nowhere', state)), /Page “#\/nowhere” was not found/)
 })
 
-t.test('50,000 tasks draw one page, the latest first', async t => {
+t.test('50,000 tasks render one page, the latest first', async t => {
   const tasks = Array.from({ length: 50_000 }, (_, index) =>
     task('TASK_RUNNING', 1_795_337_480 + index, { id: `t${index}`, name: `t${index}` }),
   )
@@ -51,7 +50,7 @@ t.test('50,000 tasks draw one page, the latest first', async t => {
   t.match(text(markup), /t49999 .*t49998 /)
 })
 
-t.test('tables carry captions, headings scopes, bars words', async t => {
+t.test('tables and usage bars have accessible labels', async t => {
   const state = cluster({
     slaves: [agent(0, { used_resources: { cpus: 6 }, offered_resources: { cpus: 1.5 } })],
     frameworks: [framework(0, { tasks: [task('TASK_RUNNING', 1_795_337_480)] })],

@@ -1,4 +1,4 @@
-// The page of a task: its facts, its life, its command, its use, and the files of its sandbox.
+// The task page: details, timeline, command, resource usage and sandbox files.
 
 import t from 'tap'
 import type { ShownCommand, TaskDetails } from '../../../../src/messages/task-details.ts'
@@ -30,20 +30,31 @@ const files = {
 }
 
 const status = (state: string, minutes: number, more: Partial<Status> = {}): Status => ({
-  ...{ state: `TASK_${state}`, timestamp: minutesAgo(minutes), ...more },
+  state: `TASK_${state}`,
+  timestamp: minutesAgo(minutes),
+  ...more,
 })
 
 function details(state: string, more: Partial<Task> = {}, beside: Partial<TaskDetails> = {}) {
   const task: Task = {
-    ...{ id: 'T', name: 'till', framework_id: 'F', executor_id: '', slave_id: 'S' },
-    ...{ state: `TASK_${state}`, resources: {}, ...more },
+    id: 'T',
+    name: 'till',
+    framework_id: 'F',
+    executor_id: '',
+    slave_id: 'S',
+    state: `TASK_${state}`,
+    resources: {},
+    ...more,
   }
   return { [about('task')]: { task, framework: 'shop', deadlines: [], ...beside } }
 }
 
 const open = (answers: Record<string, unknown>, url = HERE) => visit(url, { answers, files })
 const entry = (name: string, size = 1, minutes = 1, mode = '-rw-r--r--') => ({
-  ...{ path: `${SANDBOX}/${name}`, size, mtime: minutesAgo(minutes), mode },
+  path: `${SANDBOX}/${name}`,
+  size,
+  mtime: minutesAgo(minutes),
+  mode,
 })
 
 /** The titles of the tabs, with a star at the current one, and the words below them. */
@@ -55,7 +66,7 @@ function sandboxOf(page: PageWindow) {
   return [titles.join(' | '), visibleText(shown)]
 }
 
-t.test('a task that runs begins with its facts, and one that is over with its output', async t => {
+t.test('an active task shows its details first, and a terminated one its output', async t => {
   const seen = async (state: string, message?: string) => {
     const statuses = [
       status('STARTING', 2),
@@ -97,7 +108,7 @@ t.test('a task that runs begins with its facts, and one that is over with its ou
   ])
 })
 
-t.test('the facts of a task leave out what it does not have', async t => {
+t.test('a task’s details omit missing fields', async t => {
   const facts = async (...given: Parameters<typeof details>) =>
     factsOf((await open(details(...given))).page)
   const least = {
@@ -116,20 +127,28 @@ t.test('the facts of a task leave out what it does not have', async t => {
     status('RUNNING', 1, { healthy: false }),
   ]
   const all = {
-    ...{ role: 'web', user: 'ann', executor_id: 'E', statuses, limits: { cpus: 2, mem: 2048 } },
+    role: 'web',
+    user: 'ann',
+    executor_id: 'E',
+    statuses,
+    limits: { cpus: 2, mem: 2048 },
     resources: { cpus: 0.5, mem: 64, disk: 100, ports: '[80-81]' },
     labels: [{ key: 'team', value: 'red' }, { key: 'urgent' }],
   }
   t.strictSame(await facts('RUNNING', all, { hostname: 'node', port: 5051 }), {
     ...least,
-    ...{ Host: '[node:5051](#/agents/S)', Role: 'web', User: 'ann', CPUs: '0.5, limit 2' },
-    ...{
-      Memory: '64 MB, limit 2.0 GB',
-      Disk: '100 MB',
-      Ports: '[80-81]',
-      Health: '{bad Unhealthy}',
-    },
-    ...{ Executor: 'E', Container: 'C2', team: 'red', urgent: '' },
+    Host: '[node:5051](#/agents/S)',
+    Role: 'web',
+    User: 'ann',
+    CPUs: '0.5, limit 2',
+    Memory: '64 MB, limit 2.0 GB',
+    Disk: '100 MB',
+    Ports: '[80-81]',
+    Health: '{bad Unhealthy}',
+    Executor: 'E',
+    Container: 'C2',
+    team: 'red',
+    urgent: '',
   })
   t.strictSame(await facts('STAGING', { limits: { mem: 'Infinity' } }), {
     ...least,
@@ -137,7 +156,7 @@ t.test('the facts of a task leave out what it does not have', async t => {
   })
 })
 
-t.test('the question before a kill names the task and its machine', async t => {
+t.test('the kill confirmation names the task and its host', async t => {
   const named = await open(details('RUNNING', {}, { hostname: 'node', port: 5051 }))
   t.strictSame(await confirm(named, 'Kill the task…', ' 2.5 '), {
     prompt:
@@ -154,7 +173,7 @@ t.test('the question before a kill names the task and its machine', async t => {
   t.match((await confirm(nameless, 'Kill the task…')).prompt, '? T of framework shop on S receives')
 })
 
-t.test('the life of a task has each step with its length and its reason', async t => {
+t.test('the timeline shows each state with its duration and reason', async t => {
   const life = async (...given: Parameters<typeof details>) => {
     const { page } = await open(details(...given))
     const list = partsNamed(page, 'timeline')[0]
@@ -199,7 +218,7 @@ t.test('the life of a task has each step with its length and its reason', async 
   t.strictSame(steps, [])
 })
 
-t.test('a command is shown as one would type it', async t => {
+t.test('a command is shown with shell quoting', async t => {
   const { page, server } = await open({})
   const shown = async (command: ShownCommand) => {
     server.answers = details('RUNNING', {}, { command })
@@ -230,7 +249,7 @@ t.test('a command is shown as one would type it', async t => {
   )
 })
 
-t.test('charts show the use over time, and the value under the pointer', async t => {
+t.test('charts show usage over time, and the value under the pointer', async t => {
   const samples = [10, 5, 0].map((minutes, i) => ({
     time: minutesAgo(minutes),
     cpus_used: [0.5, 2, 0.5][i],
@@ -264,7 +283,7 @@ t.test('charts show the use over time, and the value under the pointer', async t
   t.strictSame(lines(), plain)
 })
 
-t.test('one sample has figures and no picture, and none has no chart', async t => {
+t.test('one sample shows figures without a line, and no samples show no chart', async t => {
   const charts = async (history: object) =>
     textsOf(
       (await open({ ...details('RUNNING'), [about('usage/history')]: history })).page,
@@ -307,7 +326,7 @@ t.test('tabs lead to the usual files, to all files, and to the one that is open'
   }
 })
 
-t.test('a failed task shows its errors, unless it has written none', async t => {
+t.test('a failed task opens stderr, unless it is empty', async t => {
   const shown = async (state: string, listed: unknown, url = HERE) =>
     sandboxOf((await open({ ...details(state), [listing()]: listed }, url)).page)
   const stdout = ['*stdout | stderr | All files', 'Following 4 B said']
@@ -320,11 +339,11 @@ t.test('a failed task shows its errors, unless it has written none', async t => 
   t.strictSame(await shown('FAILED', [entry('stdout')]), stdout)
   t.strictSame(await shown('FAILED', new Refused(404, 'It is gone.')), stdout)
   t.strictSame(await shown('FAILED', NO_RESPONSE), ['stdout | stderr | All files', 'Loading…'])
-  t.strictSame(await shown('FAILED', both, `${HERE}/read/stdout`), stdout, 'the reader has chosen')
+  t.strictSame(await shown('FAILED', both, `${HERE}/read/stdout`), stdout, 'the user has chosen')
   t.strictSame(await shown('FINISHED', both), stdout)
 })
 
-t.test('the kept end of the output stands in for a sandbox that is gone', async t => {
+t.test('the saved output replaces an unavailable sandbox', async t => {
   const gone = new Refused(404, 'It is gone.')
   const shown = async (kept: object, place = '', listed: unknown = gone, state = 'FAILED') => {
     const answers = { ...details(state), [listing()]: listed, [about('task/output')]: kept }
@@ -346,7 +365,7 @@ t.test('the kept end of the output stands in for a sandbox that is gone', async 
   t.equal(await shown(both, '/browse', gone, 'RUNNING'), 'not asked for')
 })
 
-t.test('a list of files has folders first, and leads into each', async t => {
+t.test('a file list has directories first, and links to each entry', async t => {
   const top = [entry('b', 2048, 3), entry('logs/', 4096, 2, 'drwxr-xr-x'), entry('a', 3000, 1)]
   const answers = { ...details('RUNNING'), [listing()]: top, [listing('/logs')]: [entry('logs/a')] }
   const { page } = await open(answers, `${HERE}/browse`)
@@ -370,7 +389,7 @@ t.test('a list of files has folders first, and leads into each', async t => {
   t.strictSame(new Table(page, 'logs').column('Name'), [`[a](${HERE}/read/logs/a)`])
 })
 
-t.test('a list of files is renewed only on request', async t => {
+t.test('a file list is refreshed only on request', async t => {
   const answers: Record<string, unknown> = { ...details('RUNNING'), [listing()]: [] }
   const { page } = await open(answers, `${HERE}/browse`)
   answers[listing()] = new Refused(503, 'The agent is away.')

@@ -1,4 +1,4 @@
-// The pages of the schedulers: what they say of services and jobs, and what a yes sends.
+// The schedulers' pages end to end: their content, and the requests that their dialogs send.
 
 import t from 'tap'
 import { reply, unreachable, FakeEnv } from '../fake-env.ts'
@@ -24,29 +24,52 @@ async function open(start: typeof services, url: string, facts: Readonly<Record<
 const version = '2026-11-22T08:00:00.000Z'
 const older = '2026-11-21T12:00:00.000Z'
 const web = {
-  ...{ id: '/shop/web', cmd: 'serve', instances: 3, cpus: 0.5, mem: 64, version },
-  ...{ healthChecks: [{}], tasksRunning: 2, tasksHealthy: 1, deployments: [] },
+  id: '/shop/web',
+  cmd: 'serve',
+  instances: 3,
+  cpus: 0.5,
+  mem: 64,
+  version,
+  healthChecks: [{}],
+  tasksRunning: 2,
+  tasksHealthy: 1,
+  deployments: [],
   waitsFor: '1 to be placed, 1 not healthy (no offer suits: needs 0.5 cpus, this offer has 0.1)',
   portTable: [
     {
-      ...{ variable: 'PORT0', name: 'http', protocol: 'tcp', containerPort: 80 },
-      ...{ hostPort: 'random', servicePort: 10_000 },
+      variable: 'PORT0',
+      name: 'http',
+      protocol: 'tcp',
+      containerPort: 80,
+      hostPort: 'random',
+      servicePort: 10_000,
     },
   ],
   lastTaskFailure: {
-    ...{ taskId: 'web.1', state: 'TASK_FAILED', message: 'exited with 3', host: 'node-1' },
+    taskId: 'web.1',
+    state: 'TASK_FAILED',
+    message: 'exited with 3',
+    host: 'node-1',
     timestamp: version,
   },
   tasks: [
     {
-      ...{ id: 'web.2', state: 'TASK_RUNNING', host: 'node-2', ports: [31_000], version },
+      id: 'web.2',
+      state: 'TASK_RUNNING',
+      host: 'node-2',
+      ports: [31_000],
+      version,
       stagedAt: version,
       healthCheckResults: [{ alive: false }],
     },
   ],
 }
 const deployment = {
-  ...{ id: 'D1', version, affectedApps: ['/shop/web'], currentStep: 1, totalSteps: 2 },
+  id: 'D1',
+  version,
+  affectedApps: ['/shop/web'],
+  currentStep: 1,
+  totalSteps: 2,
   currentActions: [
     { action: 'ScaleApplication', app: '/shop/web', waitsFor: '1 to be placed' },
     { action: 'RestartApplication', app: '/shop/pay' },
@@ -87,7 +110,7 @@ t.test('the list of services says how many run, and what they wait for', async t
   t.match(page.document.title, /^\/shop\/web · Services/)
 })
 
-t.test('a service tells why it waits, how it failed, and what it was', async t => {
+t.test('a service shows its pending reason, last failure and versions', async t => {
   const { page } = await open(services, '#/%2Fshop%2Fweb', SERVICES)
   t.match(page.text, /Waiting: 1 to be placed, 1 not healthy ✕ node-2: needs 0\.5 cpus, this offer/)
   t.equal(page.text.match(/needs 0\.5 cpus/g)?.length, 1, 'each reason once')
@@ -98,7 +121,7 @@ t.test('a service tells why it waits, how it failed, and what it was', async t =
   t.equal(page.find('web.1').getAttribute('href'), 'http://m:5050/#/tasks/F1/web.1')
 })
 
-t.test('each change of a service is asked for, and then one request', async t => {
+t.test('each service action is confirmed, and sends one request', async t => {
   const { page, env, answers } = await open(services, '#/%2Fshop%2Fweb', SERVICES)
   const last = () => {
     const { path, method = 'POST', body } = env.posted.at(-1)!
@@ -135,7 +158,7 @@ t.test('each change of a service is asked for, and then one request', async t =>
   t.match(page.text, /It is locked\. Cancel/)
 })
 
-t.test('1,000 services are asked for less often, and fill a page', async t => {
+t.test('1,000 services are polled less often, and are paged', async t => {
   const path = 'v2/apps?embed=apps.lastTaskFailure&embed=apps.status'
   const apps = Array.from({ length: 1000 }, (_, index) => ({ ...web, id: `/app-${index}` }))
   const { page, env } = await open(services, '#/', { ...SERVICES, [path]: { apps } })
@@ -146,7 +169,7 @@ t.test('1,000 services are asked for less often, and fill a page', async t => {
   t.equal(env.requested.filter(one => one === path).length - before, 4)
 })
 
-t.test('a service that is gone, none at all, and a scheduler that is away', async t => {
+t.test('shows a missing service, an empty list and an unreachable scheduler', async t => {
   const gone = await open(services, '#/%2Fnone', SERVICES)
   t.match(gone.page.text, /It does not exist All services/)
   const empty = {
@@ -161,8 +184,14 @@ t.test('a service that is gone, none at all, and a scheduler that is away', asyn
 })
 
 const job = {
-  ...{ name: 'tidy', status: 'failure', state: '1 running', schedule: 'R/2026/PT1H' },
-  ...{ parents: [], disabled: false, nextRun: '2027-01-01T00:00:00Z', reason: 'No offer has it' },
+  name: 'tidy',
+  status: 'failure',
+  state: '1 running',
+  schedule: 'R/2026/PT1H',
+  parents: [],
+  disabled: false,
+  nextRun: '2027-01-01T00:00:00Z',
+  reason: 'No offer has it',
 }
 const after = { ...job, name: 'report', parents: ['tidy'], state: 'idle', status: 'fresh' }
 const JOBS = {
@@ -172,13 +201,18 @@ const JOBS = {
   'v1/scheduler/job/next/tidy?count=4': ['2027-01-01T02:00:00.000+02:00'],
   'v1/scheduler/job/history/tidy': [
     {
-      ...{ taskId: 'ct:1:0:tidy:', due: version, attempt: 0, duration: '3s', status: 'Fail' },
-      ...{ host: 'node-1', message: 'exited with 1' },
+      taskId: 'ct:1:0:tidy:',
+      due: version,
+      attempt: 0,
+      duration: '3s',
+      status: 'Fail',
+      host: 'node-1',
+      message: 'exited with 1',
     },
   ],
 }
 
-t.test('jobs tell their results, their next run, and why they wait', async t => {
+t.test('jobs show their last result, next run and pending reason', async t => {
   const { page, env } = await open(jobs, '#/', JOBS)
   t.match(page.text, /report ■ Idle ◌ None yet in \d+ d .*after tidy/)
   t.match(page.text, /tidy ● 1 running ✕ Failure in \d+ d .*R\/2026\/PT1H No offer has it/)
@@ -208,7 +242,7 @@ t.test('jobs tell their results, their next run, and why they wait', async t => 
   t.match(page.text, /Job none was not found\. All jobs/)
 })
 
-t.test('a job that waits, rests or is disabled says so', async t => {
+t.test('jobs show the states Waiting, Disabled and Idle', async t => {
   const others = [
     { ...after, name: 'a', state: 'queued' },
     { ...after, name: 'b', disabled: true },
@@ -218,7 +252,7 @@ t.test('a job that waits, rests or is disabled says so', async t => {
   t.match(page.text, /a \? Waiting .*b ■ Disabled .*report ■ Idle/)
 })
 
-t.test('a job that has had all its runs', async t => {
+t.test('a job that has completed all runs is shown as Done', async t => {
   const done = { ...job, state: 'idle', disabled: true, schedule: 'R0/2026/PT1H' }
   const summary = { 'v1/scheduler/jobs/summary': { jobs: [done] } }
   const { page } = await open(jobs, '#/tidy', { ...JOBS, ...summary })

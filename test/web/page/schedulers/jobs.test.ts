@@ -1,4 +1,4 @@
-// The page of the scheduler of jobs: its tables, the buttons that a job has, and what each sends.
+// The jobs page: its tables, its buttons and their requests.
 
 import t from 'tap'
 import type { JobSummary, Run } from '../../../../src/web/page/schedulers/jobs/model.ts'
@@ -11,15 +11,13 @@ const jobs = await schedulerPage('JOBS', 'jobs')
 const SUMMARY = 'v1/scheduler/jobs/summary'
 
 const job = (name: string, more: Partial<JobSummary> = {}): JobSummary => ({
-  ...{
-    name,
-    status: 'fresh',
-    state: 'idle',
-    schedule: 'R/PT1H',
-    parents: [],
-    disabled: false,
-    ...more,
-  },
+  name,
+  status: 'fresh',
+  state: 'idle',
+  schedule: 'R/PT1H',
+  parents: [],
+  disabled: false,
+  ...more,
 })
 
 const open = (url: string, answers: Record<string, unknown>) => visit(url, { answers }, jobs)
@@ -86,7 +84,7 @@ t.test('jobs are listed by name, with their last and their next run', async t =>
   t.strictSame(await table.finds('disabled', 'success'), { disabled: ['c'], success: ['b'] })
 })
 
-t.test('without jobs the page says how to add one, or why it knows of none', async t => {
+t.test('an empty job list shows an example command or the error', async t => {
   const words = async (url: string, answer: unknown) =>
     textsOf((await open(url, { [SUMMARY]: answer })).page, 'empty')[0]
   t.match(
@@ -119,15 +117,13 @@ t.test(
   'runs are listed with the latest first, and with a reason unless they succeeded',
   async t => {
     const run = (minutes: number, status: string, more: Partial<Run> = {}): Run => ({
-      ...{
-        taskId: `T${minutes}`,
-        due: iso(minutesAgo(minutes)),
-        attempt: 0,
-        startTime: 'N/A',
-        duration: 'N/A',
-        status,
-        ...more,
-      },
+      taskId: `T${minutes}`,
+      due: iso(minutesAgo(minutes)),
+      attempt: 0,
+      startTime: 'N/A',
+      duration: 'N/A',
+      status,
+      ...more,
     })
     const runs = [
       run(4, 'Success', { duration: '3s', host: 'node', message: 'It exited.' }),
@@ -139,16 +135,14 @@ t.test(
       'Runs',
     )
     const row = (minutes: number, Result: string, more = {}) => ({
-      ...{
-        Due: `${minutes} min ago`,
-        Result,
-        Duration: '–',
-        Attempt: '1',
-        Host: '',
-        Task: `T${minutes}`,
-        Reason: '',
-        ...more,
-      },
+      Due: `${minutes} min ago`,
+      Result,
+      Duration: '–',
+      Attempt: '1',
+      Host: '',
+      Task: `T${minutes}`,
+      Reason: '',
+      ...more,
     })
     t.strictSame(table.rows, [
       row(1, '{unsure ? Waiting}'),
@@ -167,7 +161,7 @@ t.test(
   },
 )
 
-t.test('a job has only the buttons that would change something', async t => {
+t.test('a job shows only the applicable buttons', async t => {
   const buttons = async (...given: Parameters<typeof openJob>) =>
     textsOf((await openJob(...given)).page, 'actions')[0]
   t.equal(await buttons(), 'Run now… Disable…')
@@ -179,7 +173,7 @@ t.test('a job has only the buttons that would change something', async t => {
   )
 })
 
-t.test('the questions about a job say what it does at present', async t => {
+t.test('a job’s confirmations reflect its current state', async t => {
   const once = 'Run the job now? tidy runs once more, as soon as resources are available.'
   const rest = 'Its schedule does not change. Cancel Run the job'
   const idle = await openJob()
@@ -200,7 +194,7 @@ t.test('the questions about a job say what it does at present', async t => {
   })
 })
 
-t.test('an address that was typed may lack its slash, and have a query', async t => {
+t.test('a typed URL may omit the slash and have a query', async t => {
   const { page } = await open('#tidy', { [SUMMARY]: { jobs: [] } })
   t.equal(page.document.title, 'tidy · Jobs · here:8080')
   await page.go('#/a%2Fb?runs.page=2')

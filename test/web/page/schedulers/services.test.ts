@@ -1,4 +1,4 @@
-// The page of the scheduler of services: every table, the buttons that a service has, and what each sends.
+// The services page: its tables, its buttons and their requests.
 
 import t from 'tap'
 import type { App, Deployment, Task } from '../../../../src/web/page/schedulers/services/model.ts'
@@ -25,8 +25,17 @@ const COUNTS = { upToDate: 0, outdated: 0, failures: 0 }
 const ago = (minutes: number) => iso(minutesAgo(minutes))
 
 const app = (more: Partial<App> = {}): App => ({
-  ...{ id: '/web', cmd: 'serve', instances: 2, cpus: 0.5, mem: 64, version: ago(5) },
-  ...{ healthChecks: [], tasksRunning: 1, tasksHealthy: 0, deployments: [], ...more },
+  id: '/web',
+  cmd: 'serve',
+  instances: 2,
+  cpus: 0.5,
+  mem: 64,
+  version: ago(5),
+  healthChecks: [],
+  tasksRunning: 1,
+  tasksHealthy: 0,
+  deployments: [],
+  ...more,
 })
 const failure = (minutes: number) => ({
   taskId: 'web.0',
@@ -36,86 +45,88 @@ const failure = (minutes: number) => ({
   timestamp: ago(minutes),
 })
 const deployment = (id: string, minutes: number, ...affectedApps: string[]): Deployment => ({
-  ...{ id, version: ago(minutes), affectedApps, currentActions: [], currentStep: 1, totalSteps: 2 },
+  id,
+  version: ago(minutes),
+  affectedApps,
+  currentActions: [],
+  currentStep: 1,
+  totalSteps: 2,
 })
 
 const open = (url: string, answers: Record<string, unknown>) => visit(url, { answers }, services)
 const openService = (more: Partial<App> = {}, answers: Record<string, unknown> = {}) =>
   open('#/%2Fweb', { 'v2/apps/web?embed=app.status': { app: app(more) }, ...answers })
 
-t.test(
-  'services are listed by name, with their state and all that their instances have',
-  async t => {
-    const apps = [
-      app({
-        id: '/b',
-        instances: 4,
-        tasksRunning: 3,
-        tasksHealthy: 2,
-        healthChecks: [{}],
-        lastTaskFailure: failure(9),
-      }),
-      app({ id: '/d', cmd: 'idle', instances: 0, cpus: 9, mem: 999, tasksRunning: 0 }),
-      app({
-        id: '/c',
-        cpus: 2,
-        deployments: [{ id: 'D' }],
-        waitsFor: 'room',
-        lastTaskFailure: failure(3),
-      }),
-      app({ id: '/a', mem: 512, waitsFor: 'room' }),
-    ]
-    const { page } = await open('#/', { [LIST]: { apps } })
-    const table = new Table(page, 'Services')
-    const waiting = {
-      Running: '1 of 2',
-      Healthy: '–',
-      'Last failure': '–',
-      'Pending reason': 'room',
-    }
-    t.strictSame(table.rows, [
-      { ...waiting, Name: '[/a](#/%2Fa)', State: '{unsure ? Waiting}', CPUs: '1', Mem: '1.0 GB' },
-      {
-        Name: '[/b](#/%2Fb)',
-        State: '{good ● Running}',
-        Running: '3 of 4',
-        Healthy: '2',
-        CPUs: '2',
-        Mem: '256 MB',
-        'Last failure': '9 min ago',
-        'Pending reason': '',
-      },
-      {
-        ...waiting,
-        Name: '[/c](#/%2Fc)',
-        State: '{waiting ◌ Deploying}',
-        CPUs: '4',
-        Mem: '128 MB',
-        'Last failure': '3 min ago',
-      },
-      {
-        ...waiting,
-        Name: '[/d](#/%2Fd)',
-        State: '{ended ■ Suspended}',
-        Running: '0 of 0',
-        CPUs: '0',
-        Mem: '0 B',
-        'Pending reason': '',
-      },
-    ])
-    t.strictSame(await table.orders(), {
-      Name: '/d, then /a',
-      State: '/c, then /a',
-      Running: '/b, then /d',
-      Healthy: '/b, then /d',
-      CPUs: '/c, then /d',
-      Mem: '/a, then /d',
-      'Last failure': '/c, then /b',
-    })
-    t.strictSame(await table.finds('idle', 'deploying'), { idle: ['/d'], deploying: ['/c'] })
-    t.strictSame(outlineOf(page), ['visually-hidden', 'Services 4'])
-  },
-)
+t.test('services are listed by name, with their state and total resources', async t => {
+  const apps = [
+    app({
+      id: '/b',
+      instances: 4,
+      tasksRunning: 3,
+      tasksHealthy: 2,
+      healthChecks: [{}],
+      lastTaskFailure: failure(9),
+    }),
+    app({ id: '/d', cmd: 'idle', instances: 0, cpus: 9, mem: 999, tasksRunning: 0 }),
+    app({
+      id: '/c',
+      cpus: 2,
+      deployments: [{ id: 'D' }],
+      waitsFor: 'room',
+      lastTaskFailure: failure(3),
+    }),
+    app({ id: '/a', mem: 512, waitsFor: 'room' }),
+  ]
+  const { page } = await open('#/', { [LIST]: { apps } })
+  const table = new Table(page, 'Services')
+  const waiting = {
+    Running: '1 of 2',
+    Healthy: '–',
+    'Last failure': '–',
+    'Pending reason': 'room',
+  }
+  t.strictSame(table.rows, [
+    { ...waiting, Name: '[/a](#/%2Fa)', State: '{unsure ? Waiting}', CPUs: '1', Mem: '1.0 GB' },
+    {
+      Name: '[/b](#/%2Fb)',
+      State: '{good ● Running}',
+      Running: '3 of 4',
+      Healthy: '2',
+      CPUs: '2',
+      Mem: '256 MB',
+      'Last failure': '9 min ago',
+      'Pending reason': '',
+    },
+    {
+      ...waiting,
+      Name: '[/c](#/%2Fc)',
+      State: '{waiting ◌ Deploying}',
+      CPUs: '4',
+      Mem: '128 MB',
+      'Last failure': '3 min ago',
+    },
+    {
+      ...waiting,
+      Name: '[/d](#/%2Fd)',
+      State: '{ended ■ Suspended}',
+      Running: '0 of 0',
+      CPUs: '0',
+      Mem: '0 B',
+      'Pending reason': '',
+    },
+  ])
+  t.strictSame(await table.orders(), {
+    Name: '/d, then /a',
+    State: '/c, then /a',
+    Running: '/b, then /d',
+    Healthy: '/b, then /d',
+    CPUs: '/c, then /d',
+    Mem: '/a, then /d',
+    'Last failure': '/c, then /b',
+  })
+  t.strictSame(await table.finds('idle', 'deploying'), { idle: ['/d'], deploying: ['/c'] })
+  t.strictSame(outlineOf(page), ['visually-hidden', 'Services 4'])
+})
 
 t.test('deployments are listed with the latest first, and a service has its own only', async t => {
   const currentActions = [
@@ -157,7 +168,7 @@ t.test('deployments are listed with the latest first, and a service has its own 
   })
 })
 
-t.test('a service that is well shows its facts and its instances, and no more', async t => {
+t.test('a healthy service shows only its details and instances', async t => {
   const { page, env } = await openService({ portTable: [] })
   t.strictSame(outlineOf(page), ['Breadcrumb', 'title', 'facts boxed', 'Instances 0'])
   t.strictSame(factsOf(page), {
@@ -186,15 +197,14 @@ t.test(
   'instances are listed with the latest first, and are healthy if all checks pass',
   async t => {
     const task = (id: string, more: Partial<Task>, ...checks: boolean[]): Task => ({
-      ...{
-        id,
-        state: 'TASK_RUNNING',
-        host: 'node',
-        ports: [],
-        stagedAt: ago(30),
-        version: ago(40),
-      },
-      ...{ healthCheckResults: checks.map(alive => ({ alive })), ...more },
+      id,
+      state: 'TASK_RUNNING',
+      host: 'node',
+      ports: [],
+      stagedAt: ago(30),
+      version: ago(40),
+      healthCheckResults: checks.map(alive => ({ alive })),
+      ...more,
     })
     const { healthCheckResults: _, ...unchecked } = task('d', {})
     const tasks = [
@@ -242,7 +252,7 @@ t.test(
   },
 )
 
-t.test('each port has its three numbers', async t => {
+t.test('each port shows its container, host and service port', async t => {
   const portTable = [
     {
       variable: 'PORT1',
@@ -281,7 +291,7 @@ t.test('each port has its three numbers', async t => {
   t.strictSame(await table.finds('port1'), { port1: ['PORT1'] })
 })
 
-t.test('versions are listed with the latest first, and each older one has a way back', async t => {
+t.test('versions are listed with the latest first, and older ones can be restored', async t => {
   const answers = {
     'v2/apps/web/versions': { versions: [ago(9), ago(5)] },
     [`v2/apps/web/versions/${ago(9)}`]: app({ cmd: 'old', instances: 1 }),
@@ -306,7 +316,7 @@ t.test('versions are listed with the latest first, and each older one has a way 
 
 const everywhere = { labels: { MARATHON_ON_EVERY_AGENT: 'true' } }
 
-t.test('a service has only the buttons that would change something', async t => {
+t.test('a service shows only the applicable buttons', async t => {
   const { page, server } = await openService()
   const buttons = async (more: Partial<App>) => {
     server.answers = { 'v2/apps/web?embed=app.status': { app: app(more) } }
@@ -353,7 +363,7 @@ t.test('scaling and restarting say what happens to the instances', async t => {
   t.match(opened.page.text, /Waiting for the scheduler… Cancel Scale the service$/)
 })
 
-t.test('a failing service shows the version that runs beside the wanted one', async t => {
+t.test('a failing service shows the running and the desired version', async t => {
   const versions = [
     { version: ago(9), instances: 2, isCurrent: false, image: 'web:1' },
     { version: ago(5), instances: 0, isCurrent: true, cmd: 'serve' },
@@ -378,7 +388,7 @@ t.test('removing a service keeps its volumes', async t => {
   })
 })
 
-t.test('a service that waits names the last five reasons, each once, the latest first', async t => {
+t.test('a pending service shows the last five distinct reasons, the latest first', async t => {
   const waitsFor = '1 to be placed (no offer suits: too small)'
   const unused = (hostname: string, minutes: number) => ({
     offer: { hostname },
@@ -406,71 +416,65 @@ t.test('a service that waits names the last five reasons, each once, the latest 
   )
 })
 
-t.test(
-  'a service stays on the page while the scheduler has trouble, and goes when it is removed',
-  async t => {
-    const { page, server } = await openService()
-    const after = async (answer: Refused) => {
-      server.answers = { 'v2/apps/web?embed=app.status': answer }
-      await page.pass(1000)
-      return outlineOf(page)[0]
-    }
-    t.equal(await after(new Refused(503, 'It recovers.')), 'Breadcrumb')
-    t.equal(await after(new Refused(404, 'It does not exist.')), 'empty')
-  },
-)
+t.test('a service stays visible during scheduler errors, until it is removed', async t => {
+  const { page, server } = await openService()
+  const after = async (answer: Refused) => {
+    server.answers = { 'v2/apps/web?embed=app.status': answer }
+    await page.pass(1000)
+    return outlineOf(page)[0]
+  }
+  t.equal(await after(new Refused(503, 'It recovers.')), 'Breadcrumb')
+  t.equal(await after(new Refused(404, 'It does not exist.')), 'empty')
+})
 
-t.test(
-  'the top of the page says whether the scheduler answers, and leads to its cluster',
-  async t => {
-    const seen = async (instead: unknown, url = '#/') => {
-      const { page } = await visit(url, { instead }, services)
-      const [fresh] = partsNamed(page, 'fresh', page.document.body)
-      return [
-        visibleText(fresh),
-        classOf(fresh!),
-        visibleText(page.document.querySelector('div[role=alert]')),
-        classOf(viewOf(page)),
-        visibleText(viewOf(page)),
-      ]
-    }
-    t.strictSame(await seen(NO_RESPONSE), ['Connecting', 'fresh ', undefined, '', 'Loading…'])
-    t.equal((await seen(NO_RESPONSE, '#/web')).at(-1), 'Loading… [All services](#/)')
-    const refusal = 'The scheduler responded with HTTP 500.'
-    t.strictSame(await seen(new Refused(500, '')), [
-      'Stale',
-      'fresh lost',
-      `${refusal} Retrying automatically.`,
-      'stale',
-      refusal,
-    ])
+t.test('the header shows the connection status, and links to the cluster', async t => {
+  const seen = async (instead: unknown, url = '#/') => {
+    const { page } = await visit(url, { instead }, services)
+    const [fresh] = partsNamed(page, 'fresh', page.document.body)
+    return [
+      visibleText(fresh),
+      classOf(fresh!),
+      visibleText(page.document.querySelector('div[role=alert]')),
+      classOf(viewOf(page)),
+      visibleText(viewOf(page)),
+    ]
+  }
+  t.strictSame(await seen(NO_RESPONSE), ['Connecting', 'fresh ', undefined, '', 'Loading…'])
+  t.equal((await seen(NO_RESPONSE, '#/web')).at(-1), 'Loading… [All services](#/)')
+  const refusal = 'The scheduler responded with HTTP 500.'
+  t.strictSame(await seen(new Refused(500, '')), [
+    'Stale',
+    'fresh lost',
+    `${refusal} Retrying automatically.`,
+    'stale',
+    refusal,
+  ])
 
-    const { page, server } = await openService(
-      { lastTaskFailure: failure(1) },
-      { 'v2/info': { marathon_config: {} } },
-    )
-    const links = async (frameworkId: string | null, dashboard?: string) => {
-      server.answers!['v2/info'] = {
-        frameworkId,
-        marathon_config: { mesos_leader_ui_url: dashboard },
-      }
-      await page.pass(1000)
-      return [
-        visibleText(page.document.querySelector('header')),
-        factsOf(page)['Last failure'].split('broke. ')[1],
-      ]
+  const { page, server } = await openService(
+    { lastTaskFailure: failure(1) },
+    { 'v2/info': { marathon_config: {} } },
+  )
+  const links = async (frameworkId: string | null, dashboard?: string) => {
+    server.answers!['v2/info'] = {
+      frameworkId,
+      marathon_config: { mesos_leader_ui_url: dashboard },
     }
-    const top = (link: string) => `[ Services](#/) ${link}Live`
-    t.strictSame(await links('F'), [top(''), 'web.0'])
-    t.strictSame(await links(null, '//m/'), [top('[Cluster](//m/) '), 'web.0'])
-    t.strictSame(await links('F', '//m/'), [
-      top('[Cluster](//m/#/frameworks/F) '),
-      '[web.0](//m/#/tasks/F/web.0)',
-    ])
-  },
-)
+    await page.pass(1000)
+    return [
+      visibleText(page.document.querySelector('header')),
+      factsOf(page)['Last failure'].split('broke. ')[1],
+    ]
+  }
+  const top = (link: string) => `[ Services](#/) ${link}Live`
+  t.strictSame(await links('F'), [top(''), 'web.0'])
+  t.strictSame(await links(null, '//m/'), [top('[Cluster](//m/) '), 'web.0'])
+  t.strictSame(await links('F', '//m/'), [
+    top('[Cluster](//m/#/frameworks/F) '),
+    '[web.0](//m/#/tasks/F/web.0)',
+  ])
+})
 
-t.test('the page has a title and a first step, and asks nothing while it is hidden', async t => {
+t.test('the page has a title and an example command, and does not poll while hidden', async t => {
   const { page, env } = await open('', { [LIST]: { apps: [] } })
   t.equal(page.document.title, 'Services · here:8080')
   t.equal(viewOf(page).getAttribute('tabIndex'), '-1')

@@ -1,4 +1,4 @@
-// Text that is typed into a terminal reaches the master in order, one request at a time.
+// Terminal input reaches the master in order, one request at a time.
 
 import t from 'tap'
 import { type Metadata, InputQueue } from '../../../../src/web/page/terminal/input-queue.ts'
@@ -22,26 +22,23 @@ function start() {
   return { input, sent, errors, answer }
 }
 
-t.test(
-  'all that is typed during a request goes with the next one, with the latest facts',
-  async t => {
-    const { input, sent, answer } = start()
-    input.type('l')
-    input.type('s')
-    input.report({ rows: 24, columns: 80 })
-    input.type('\r')
-    input.report({ rows: 30 })
-    t.strictSame(sent, [['l', {}]])
-    await answer()
-    t.strictSame(sent.slice(1), [['s\r', { rows: 30, columns: 80 }]])
-    await answer()
-    t.equal(sent.length, 2, 'nothing is left')
-    input.report({ shown: 5 })
-    t.strictSame(sent.slice(2), [['', { shown: 5 }]])
-  },
-)
+t.test('input during a request is batched into the next one, with the latest metadata', async t => {
+  const { input, sent, answer } = start()
+  input.type('l')
+  input.type('s')
+  input.report({ rows: 24, columns: 80 })
+  input.type('\r')
+  input.report({ rows: 30 })
+  t.strictSame(sent, [['l', {}]])
+  await answer()
+  t.strictSame(sent.slice(1), [['s\r', { rows: 30, columns: 80 }]])
+  await answer()
+  t.equal(sent.length, 2, 'nothing is left')
+  input.report({ shown: 5 })
+  t.strictSame(sent.slice(2), [['', { shown: 5 }]])
+})
 
-t.test('after a failure the rest is not sent, and the next is', async t => {
+t.test('a failure drops the queued input, but not later input', async t => {
   const { input, sent, errors, answer } = start()
   input.type('rm -r ')
   input.type('old/*')
@@ -52,33 +49,30 @@ t.test('after a failure the rest is not sent, and the next is', async t => {
   t.strictSame(sent.at(-1), ['ls', {}])
 })
 
-t.test(
-  'a long paste goes in parts, none of which cuts a character; too long a one is refused',
-  async t => {
-    const { input, sent, errors, answer } = start()
-    const part = 16 * 1024
-    input.type(`${'x'.repeat(part - 1)}😀${'y'.repeat(part)}`)
-    for (let i = 0; i < 3; i++) await answer()
-    t.strictSame(
-      sent.map(([text]) => text.length),
-      [part - 1, part, 2],
-    )
-    t.ok(sent[1]![0].startsWith('😀y'))
-    input.type('z'.repeat(part))
-    t.equal(sent.at(-1)![0].length, part, 'just one part')
-    await answer()
-    t.equal(sent.length, 4)
+t.test('a long paste is sent in chunks, and an oversized one is rejected', async t => {
+  const { input, sent, errors, answer } = start()
+  const part = 16 * 1024
+  input.type(`${'x'.repeat(part - 1)}😀${'y'.repeat(part)}`)
+  for (let i = 0; i < 3; i++) await answer()
+  t.strictSame(
+    sent.map(([text]) => text.length),
+    [part - 1, part, 2],
+  )
+  t.ok(sent[1]![0].startsWith('😀y'))
+  input.type('z'.repeat(part))
+  t.equal(sent.at(-1)![0].length, part, 'just one part')
+  await answer()
+  t.equal(sent.length, 4)
 
-    input.type('a'.repeat(4 * 2 ** 20 + 1))
-    t.match(errors, [/too long/])
-    t.equal(sent.length, 4)
-    input.type('a'.repeat(4 * 2 ** 20))
-    t.equal(sent.length, 5)
-    t.equal(errors.length, 1)
-  },
-)
+  input.type('a'.repeat(4 * 2 ** 20 + 1))
+  t.match(errors, [/too long/])
+  t.equal(sent.length, 4)
+  input.type('a'.repeat(4 * 2 ** 20))
+  t.equal(sent.length, 5)
+  t.equal(errors.length, 1)
+})
 
-t.test('a part ends before the first half of a character, and after the second', async t => {
+t.test('a chunk never splits a surrogate pair', async t => {
   const part = 16 * 1024
   const firstPart = (before: number, character: string) => {
     const { input, sent } = start()

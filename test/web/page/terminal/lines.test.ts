@@ -1,4 +1,4 @@
-// The master's answer to a terminal, line by line, however it is cut on its way.
+// Parsing of the terminal's response stream, wherever it is split.
 
 import t from 'tap'
 import { bytesOf, type Line, linesOf } from '../../../../src/web/page/terminal/lines.ts'
@@ -15,7 +15,7 @@ async function read(parts: readonly Uint8Array[]): Promise<Line[]> {
   return lines
 }
 
-t.test('lines are whole, also if they come in pieces', async t => {
+t.test('reassembles lines that are split across chunks', async t => {
   const lines: Line[] = [{ terminal: 'T' }, { data: 'YQ==' }, { end: 'Der Käse ist alle.' }]
   const bytes = new TextEncoder().encode(lines.map(line => `${JSON.stringify(line)}\n`).join(''))
   t.strictSame(await read([bytes]), lines)
@@ -23,7 +23,7 @@ t.test('lines are whole, also if they come in pieces', async t => {
   t.strictSame(await read([bytes.subarray(0, -1)]), lines.slice(0, 2), 'the last one was cut off')
 })
 
-t.test('a reader that leaves ends the answer', async t => {
+t.test('leaving the loop cancels the stream', async t => {
   let isCancelled = false
   const body = new ReadableStream<Uint8Array>({
     pull: controller => controller.enqueue(new TextEncoder().encode('{"data":"YQ=="}\n')),

@@ -1,4 +1,4 @@
-// The page of a terminal: it opens a shell, shows its output, sends what is typed, and says how it ended.
+// The terminal page: opening a shell, output, input and exit messages.
 
 import { resolve } from 'node:path'
 import { compileFunction } from 'node:vm'
@@ -60,7 +60,10 @@ async function open(referrer: string, refused?: Response, unusual: Unusual = {})
   let answer: ReadableStreamDefaultController<Uint8Array> | undefined
   const body = new ReadableStream<Uint8Array>({ start: controller => void (answer = controller) })
   const browser = {
-    ...{ options: {} as Options, fits: 0, reloads: 0, resize: () => {} },
+    options: {} as Options,
+    fits: 0,
+    reloads: 0,
+    resize: () => {},
     /** Messages of this page to other terminals. */
     told: [] as string[],
     hear: (_data: string) => {},
@@ -170,7 +173,7 @@ async function open(referrer: string, refused?: Response, unusual: Unusual = {})
 
 const OWN = 'http://m1:5050/'
 
-t.test('a shell from its start to its end', async t => {
+t.test('runs a shell from start to exit', async t => {
   const page = await open(OWN)
   const { sent, shown, status, window, tell, pass } = page
   t.strictSame(
@@ -222,7 +225,7 @@ t.test('a shell from its start to its end', async t => {
   t.equal(window.dispatch('beforeunload'), false)
 })
 
-t.test('a link on a page of others opens nothing by itself', async t => {
+t.test('a link from another site does not open a shell automatically', async t => {
   for (const referrer of ['', 'http://m1:50500/', 'http://other/']) {
     const page = await open(referrer)
     t.strictSame([page.sent, page.isOffered(), page.status.textContent], [[], true, ''], referrer)
@@ -232,7 +235,7 @@ t.test('a link on a page of others opens nothing by itself', async t => {
   }
 })
 
-t.test('without a shell, or without its end, the page says why', async t => {
+t.test('reports a rejected request and a lost connection', async t => {
   const refused = await open(OWN, new Response('It has ended.\n', { status: 409 }))
   t.strictSame([refused.status.textContent, refused.isOffered()], ['It has ended.', true])
   const lost = await open(OWN)
@@ -249,24 +252,21 @@ t.test('without a shell, or without its end, the page says why', async t => {
   t.equal(silent.status.textContent, 'The master is not responding.')
 })
 
-t.test(
-  'the request for a shell says that it comes from the page, and a refusal what is missing',
-  async t => {
-    const headers = { 'WWW-Authenticate': 'Basic realm="master"' }
-    const { status, master } = await open(OWN, new Response('', { status: 401, headers }))
-    t.match(master.requests.find(([path]) => path === 'terminal')![1], {
-      method: 'POST',
-      headers: { 'X-Requested-With': 'mesos' },
-      redirect: 'manual',
-    })
-    t.match(status.textContent, /^This action requires a valid operator name/)
-    t.equal(status.getAttribute('class'), 'over')
-    const empty = await open(OWN, new Response(null))
-    t.equal(empty.status.textContent, 'The master responded with HTTP 200. Nothing was changed.')
-  },
-)
+t.test('the shell request has the CSRF header, and a 401 asks for credentials', async t => {
+  const headers = { 'WWW-Authenticate': 'Basic realm="master"' }
+  const { status, master } = await open(OWN, new Response('', { status: 401, headers }))
+  t.match(master.requests.find(([path]) => path === 'terminal')![1], {
+    method: 'POST',
+    headers: { 'X-Requested-With': 'mesos' },
+    redirect: 'manual',
+  })
+  t.match(status.textContent, /^This action requires a valid operator name/)
+  t.equal(status.getAttribute('class'), 'over')
+  const empty = await open(OWN, new Response(null))
+  t.equal(empty.status.textContent, 'The master responded with HTTP 200. Nothing was changed.')
+})
 
-t.test('input that does not arrive is reported while the shell lives', async t => {
+t.test('failed input is reported while the shell is open', async t => {
   const { status, master, shown, tell, pass, answer } = await open(OWN)
   await tell({ terminal: 'N' })
   const after = async (input: () => Promise<Response>) => {
@@ -298,7 +298,7 @@ t.test('input that does not arrive is reported while the shell lives', async t =
   t.equal(master.requests.length, requested, 'nothing is sent to a shell that has ended')
 })
 
-t.test('the master hears of each 32 KiB that have been shown', async t => {
+t.test('acknowledges every 32 KiB of displayed output', async t => {
   const { sent, tell } = await open(OWN)
   await tell({ terminal: 'N' })
   for (const size of [32_764, 4, 32_764, 4]) await tell({ data: 'A'.repeat(size) })
