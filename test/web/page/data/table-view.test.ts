@@ -38,7 +38,7 @@ t.test('numbers sort stably, without changing the input', async t => {
       )
       t.strictSame(rows, before)
     }),
-    { numCommand: 50 },
+    { numRuns: 50 },
   )
 })
 
@@ -54,7 +54,7 @@ t.test('the pages partition the rows', async t => {
       t.ok(all.every(page => page.rows.length <= pageSize))
       t.ok(all.every(page => page.last - page.first + 1 === page.rows.length || page.first === 0))
     }),
-    { numCommand: 50 },
+    { numRuns: 50 },
   )
 })
 

@@ -131,7 +131,7 @@ t.test('text arrives intact, wherever reads and writes split it', async t => {
       t.equal(last()?.endBytes, bytes.length)
       t.equal(last()?.text, characters.join(''))
     }),
-    { numCommand: 60 },
+    { numRuns: 60 },
   )
 })
 

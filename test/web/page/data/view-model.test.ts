@@ -252,7 +252,7 @@ t.test('task URLs round-trip for any ID and path', async t => {
       const route: Route = { page: 'task', frameworkId: owner, taskId, sandbox }
       t.strictSame(parseRoute(taskHref(owner, taskId, sandbox)), route)
     }),
-    { numCommand: 100 },
+    { numRuns: 100 },
   )
 })
 
