@@ -85,7 +85,7 @@ t.test('an agent shows its registration time and usage', async t => {
   )
   t.strictSame(factsOf(page), {
     ID: 'S',
-    HashLocation: '10.0.0.7:5051',
+    Address: '10.0.0.7:5051',
     Ports: '[1-2]',
     rack: 'r1',
     Registered: '9 min ago',

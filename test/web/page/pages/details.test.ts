@@ -347,7 +347,7 @@ t.test('masters show the leader, voting status and lag', async t => {
 })
 
 t.test('a confirmation counts the affected tasks, and builds the matching request', async t => {
-  const target = { id: 'S1', host: 'node-1', tasks: 12, isAway: false }
+  const target = { id: 'S1', host: 'node-1', tasks: 12, isDisconnected: false }
   const says = (name: string, value: object) => textOf(ask(name, value).markup)
   t.match(
     says('confirmDrain', target),
@@ -357,7 +357,10 @@ t.test('a confirmation counts the affected tasks, and builds the matching reques
     says('confirmDrain', { ...target, tasks: 0 }),
     /runs no task\. No tasks.*Drain the agent$/,
   )
-  t.match(says('confirmDrain', { ...target, isAway: true }), /the drain starts when it reconnects/)
+  t.match(
+    says('confirmDrain', { ...target, isDisconnected: true }),
+    /the drain starts when it reconnects/,
+  )
   t.match(says('confirmDeactivate', target), /No tasks are killed: 12 tasks keep running\./)
   t.match(says('confirmMarkGone', target), /12 tasks are gone.*cannot be undone.*abandon 12 tasks$/)
   const framework = { id: 'F', name: 'shop', tasks: 1 }

@@ -218,7 +218,7 @@ t.test(
     const usual = {
       State: '{good ● Running}',
       Health: '–',
-      HashLocation: 'node',
+      Address: 'node',
       Version: '40 min ago',
     }
     t.strictSame(table.rows, [
@@ -229,12 +229,12 @@ t.test(
         Started: '1 min ago',
         Version: '2 min ago',
       },
-      { ...usual, Task: 'c', Health: 'Unhealthy', HashLocation: 'box', Started: '10 min ago' },
+      { ...usual, Task: 'c', Health: 'Unhealthy', Address: 'box', Started: '10 min ago' },
       {
         ...usual,
         Task: 'b',
         Health: 'Healthy',
-        HashLocation: 'node:80',
+        Address: 'node:80',
         Started: '20 min ago',
         Version: '50 min ago',
       },
@@ -244,7 +244,7 @@ t.test(
       Task: 'a, then d',
       State: 'b, then a',
       Health: 'a, then c',
-      HashLocation: 'c, then b',
+      Address: 'c, then b',
       Started: 'a, then d',
       Version: 'a, then b',
     })
