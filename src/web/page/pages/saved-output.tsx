@@ -1,7 +1,7 @@
 // The end of a failed task's output, as saved by the master. Shown if the sandbox is deleted or its
 // agent is disconnected.
 
-import type { ShownOutput } from '../../../messages/history.ts'
+import type { OutputResponse } from '../../../messages/history.ts'
 import { formatBytes } from '../data/format.ts'
 import { isTerminal } from '../data/task-state.ts'
 import type { Task } from '../data/state.ts'
@@ -15,7 +15,7 @@ const RETRY_MS = 10_000
 type File = 'stdout' | 'stderr'
 
 /** Undefined while the sandbox is readable, or if the master saved no output. */
-export function useSavedOutput(task: Task): ShownOutput | undefined {
+export function useSavedOutput(task: Task): OutputResponse | undefined {
   const files = new URLSearchParams({ agent_id: task.slave_id, path: sandboxPath(task, '') })
   const isTerminated = isTerminal(task.state)
   const { problem } = useQuery<unknown>(
@@ -26,14 +26,21 @@ export function useSavedOutput(task: Task): ShownOutput | undefined {
   // A missing response does not mean that the sandbox is unavailable.
   const isRefused = problem !== undefined && problem.status !== 0
   const path = isTerminated && isRefused ? `task/output?${query}` : undefined
-  const { value } = useQuery<ShownOutput>(path, RARE_POLL_MS)
+  const { value } = useQuery<OutputResponse>(path, RARE_POLL_MS)
   return isRefused && (value?.stdout ?? value?.stderr) ? value : undefined
 }
 
 /** The file that most likely explains the failure. */
-export const defaultFile = ({ stderr }: ShownOutput): File => (stderr?.data ? 'stderr' : 'stdout')
+export const defaultFile = ({ stderr }: OutputResponse): File =>
+  stderr?.data ? 'stderr' : 'stdout'
 
-export function SavedOutput({ saved, file }: { readonly saved: ShownOutput; readonly file: File }) {
+export function SavedOutput({
+  saved,
+  file,
+}: {
+  readonly saved: OutputResponse
+  readonly file: File
+}) {
   const end = saved[file]
   const text = plainText(end?.data ?? '')
   const length = new TextEncoder().encode(end?.data).length
