@@ -53,6 +53,6 @@ t.test('an invalid or too large length is rejected', async t => {
     message: 'a record has 11 bytes, more than 10',
   })
   for (const wrong of ['x', '1x\na', '-1\n', '1/\n', '1:\n', '{"type": 1}', '0000000000001\na'])
-    t.throws(() => decoded(bytes(wrong), 100), { message: /does not start with its length/ }, wrong)
+    t.throws(() => decoded(bytes(wrong), 100), { message: /does not begin with its length/ }, wrong)
   t.strictSame(decoded(bytes('000000000001\na'), 100), ['a'])
 })

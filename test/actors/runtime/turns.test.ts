@@ -29,7 +29,7 @@ function started() {
       steps.push('send')
     },
   }
-  const backlog = { paused: 0, events: 0, review: () => steps.push('review') }
+  const backlog = { paused: 0, events: 0, resumeDrained: () => steps.push('review') }
   const pause = (isPaused: boolean) => (state.isPaused = isPaused)
   const clock = {
     now: () => time.nowMs,
