@@ -11,7 +11,7 @@ import { isSafe, type List, type Next, nextArgument, nextName } from './shell/co
 const TIMEOUT_MS = 400
 const MAX_CANDIDATES = 100
 
-/** Prints the completion mode, and the candidates on a second line. After the timeout, or if no master answers, there are no candidates. */
+/** Prints the completion mode, and the candidates on a second line. After the timeout, or if no master responds, there are no candidates. */
 export async function autocomplete(
   [current = '', ...words]: readonly string[],
   entries: Entries,

@@ -21,7 +21,7 @@ export const LeaderResponse = v.object({
 const isAddress = (text: string): boolean => parseAddress(text) !== undefined
 
 /**
- * Resolves with undefined if there is no answer before `limit`. `isOnly`: no other master is given. A server that has no `/leader`,
+ * Resolves with undefined if there is no response before `signal`. `isOnly`: no other master is given. A server that has no `/leader`,
  * such as a master of Mesos, is then assumed to be the leader: it either redirects later requests, or its responses show that it is not a master.
  */
 export async function askMaster(

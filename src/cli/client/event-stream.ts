@@ -25,7 +25,7 @@ export interface EventOptions {
 }
 
 /**
- * The next event waits until `take` is done.
+ * The next event waits until `onEvent` is done.
  *
  * Resolves when the master ends the connection. Rejects with a `UserError` if the master refuses, or the connection breaks.
  */

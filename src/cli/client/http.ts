@@ -54,8 +54,8 @@ function requestOnce(
         .on('data', (chunk: Buffer) => chunks.push(chunk))
         .on('error', fail)
         .on('end', () => {
-          const { statusCode: status = 0, headers: said } = response
-          resolve({ status, headers: said, text: Buffer.concat(chunks).toString() })
+          const { statusCode: status = 0 } = response
+          resolve({ status, headers: response.headers, text: Buffer.concat(chunks).toString() })
         })
     })
     sent.on('error', fail).end(body)

@@ -115,7 +115,7 @@ export const EXPECTED_MASTER = 'a Mesos master'
 const MASTER_HINT =
   "Set the master's address with '--master', MESOS_MASTER or the configuration file."
 
-/** As `fetchJson`, for a master. If an agent or another server answers, the error says so. */
+/** As `fetchJson`, for a master. If an agent or another server responds, the error says so. */
 export async function readFromMaster<T>(
   server: Server,
   path: string,
@@ -134,7 +134,7 @@ const Agent = v.object({
   flags: v.optional(v.object({ master: v.optional(v.string()) })),
 })
 
-/** The error for a server that is not a master. Undefined if the server is a master, requires authentication, or does not answer. */
+/** The error for a server that is not a master. Undefined if the server is a master, requires authentication, or does not respond. */
 export async function notAMasterError(
   server: Server,
   { status }: Pick<CommandResponse, 'status'>,

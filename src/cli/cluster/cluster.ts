@@ -47,7 +47,7 @@ const AGENT_SHUTDOWN_MS = 10_000
 
 /**
  * Starts the processes and waits until all agents are registered. Rejects if the port is taken, a process ends, or `signal` is aborted; no
- * process is left then. `tell` is called when an agent ends later.
+ * process is left then. `warn` is called when an agent ends later.
  */
 export async function startCluster(
   options: ClusterOptions,
@@ -183,7 +183,7 @@ async function waitForAgents(
   }
 }
 
-/** 0 while the master does not answer. */
+/** 0 while the master does not respond. */
 async function countAgents(master: Server): Promise<number> {
   const agents = await listAgents(master).catch(() => [])
   return agents.filter(({ active }) => active).length

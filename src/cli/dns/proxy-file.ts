@@ -20,7 +20,7 @@ import type { Caller } from '../client/authorization.ts'
 import { httpRequest } from '../client/http.ts'
 
 /**
- * The pause after a reload, and after a failed attempt to reach Marathon. If HAProxy is told to reload while the last reload goes on, an old
+ * The pause after a reload, and after a failed attempt to reach Marathon. If HAProxy is reloaded while the last reload is in progress, an old
  * process may keep serving beside the new one.
  */
 const PAUSE_MS = seconds(1)
@@ -59,7 +59,7 @@ export class ProxyFile {
   #isStale = false
   #isLoaded = true
   #problems = ''
-  /** The configuration that HAProxy has loaded last. It says which app has which port. */
+  /** The configuration that HAProxy has loaded last. It records which app has which port. */
   #loadedText: string | undefined
 
   constructor(options: ProxyFileOptions) {

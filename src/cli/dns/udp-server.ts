@@ -49,9 +49,9 @@ export class UdpServer {
     try {
       const all = Object.values(networkInterfaces()).flatMap(addresses => addresses ?? [])
       const own = all.filter(({ family }) => family === 'IPv4').map(({ address }) => address)
-      const wanted = new Set([ANY, ...own, ...this.#loopbacks])
-      for (const ip of this.#sockets.keys()) if (!wanted.has(ip)) this.#remove(ip)
-      await Promise.all([...wanted].map(ip => this.#socketAt(ip, true)))
+      const ips = new Set([ANY, ...own, ...this.#loopbacks])
+      for (const ip of this.#sockets.keys()) if (!ips.has(ip)) this.#remove(ip)
+      await Promise.all([...ips].map(ip => this.#socketAt(ip, true)))
     } catch {
       // The wildcard socket serves these addresses until the next scan.
     }

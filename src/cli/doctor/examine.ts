@@ -184,7 +184,7 @@ interface AgentProbe {
 
 /**
  * Agents get no credentials: without a cluster secret, any process can register as an agent. `master`: the leader's address. An agent on
- * another machine that advertises a loopback address is not asked, since the answer would come from this machine.
+ * another machine that advertises a loopback address is not asked, since the response would come from this machine.
  */
 async function probeAgents(
   pids: ReadonlyMap<string, string>,

@@ -99,7 +99,7 @@ function voterFindings(masters: readonly MasterProbe[]): readonly Finding[] {
   const given = masters.filter(({ failure }) => !failure)
   const notVoting = given.filter(({ metrics }) => metrics?.['registrar/log/recovered'] === 0)
   if (typeof voting !== 'number' || typeof all !== 'number' || voting >= all) return []
-  // Masters that do not answer have their own findings. This finding would only repeat them.
+  // Masters that do not respond have their own findings. This finding would only repeat them.
   if (notVoting.length === 0 && masters.length - given.length >= all - voting) return []
   const where = notVoting.map(({ address }) => address).join(', ') || 'the registry'
   const what = `${plural(all - voting, 'master')} of ${all} ${all - voting === 1 ? 'does' : 'do'} not vote on the registry`

@@ -10,7 +10,7 @@ export interface Probe {
   readonly address: string
   /** Set if the process did not respond. The fields below are then absent. */
   readonly failure?: { readonly why: string; readonly isRefused: boolean }
-  /** Version of this program; absent if another program answers. */
+  /** Version of this program; absent if another program responds. */
   readonly version?: string | undefined
   /** Time by which its clock is ahead of this machine's. */
   readonly aheadMs?: number | undefined
@@ -34,7 +34,7 @@ export function get({ address, authorization }: Server, path: string): Promise<R
   })
 }
 
-/** The value in an answer; undefined if the answer is missing, or does not fit `schema`. */
+/** The value in a response; undefined if the response is missing, or does not fit `schema`. */
 export function parseOrUndefined<T>(
   response: RawResponse | undefined,
   schema: v.GenericSchema<unknown, T>,

@@ -11,7 +11,7 @@ export type Kind = 'master' | 'agent'
 export const isLoopback = (address: string): boolean =>
   /^(127\.|localhost(:|$)|\[?::1)/.test(address)
 
-/** The finding for a server that does not answer. */
+/** The finding for a server that does not respond. */
 export function noResponseFinding(
   where: string,
   { failure }: Probe,
@@ -25,7 +25,7 @@ export function noResponseFinding(
   return problem(where, `the ${kind} does not respond: ${failure.why}`, todo)
 }
 
-/** Different major versions are incompatible. `own`: the version of this command. */
+/** Different major versions are incompatible. `localVersion`: the version of this command. */
 export function versionFindings(
   where: string,
   version: string | undefined,

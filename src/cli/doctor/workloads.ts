@@ -78,7 +78,7 @@ export function appFinding(
 }
 
 /**
- * The number of recent crashes of the present definition, if a replacement has crashed too.
+ * The number of recent crashes of the current definition, if a replacement has crashed too.
  * 0 once the service has been stable for twice as long as those replacements ran.
  */
 function repeatedCrashes(app: Service, runs: readonly Run[], nowSeconds: number): number {
@@ -116,7 +116,7 @@ export const Volume = v.object({
   appId: v.nullish(v.string()),
 })
 
-/** `agents`: undefined if the master could not be asked. */
+/** `agents`: undefined if the master could not be queried. */
 export function volumeFinding(
   { id, name, agentId, host, state, replica, appId }: v.InferOutput<typeof Volume>,
   agents?: readonly Pick<ListedAgent, 'id' | 'state'>[],

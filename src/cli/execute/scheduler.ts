@@ -33,7 +33,7 @@ const EXPLAIN_DELAY_MS = seconds(5)
 const EXPLAIN_INTERVAL_MS = seconds(10)
 /** Time for a killed task to end, in addition to its own grace period. After that the framework stops waiting. */
 const KILL_TIMEOUT_MS = seconds(10)
-/** Filter for declined offers: an agent whose offer is too small need not be offered again at once. Other agents are not affected. */
+/** Filter for declined offers: an agent whose offer is too small need not be offered again immediately. Other agents are not affected. */
 const DECLINE = { refuse_seconds: 5 }
 /** Interval for reconciling unreachable tasks: no status update is sent when an agent returns without the task. */
 const RECONCILE_INTERVAL_MS = seconds(10)
@@ -56,13 +56,18 @@ export class ExecuteScheduler extends Scheduler {
   #lastExplanation = ''
   #isReconciling = false
 
-  constructor(options: SchedulerOptions, wanted: Workload, watcher: Watcher, killAfterMs?: number) {
+  constructor(
+    options: SchedulerOptions,
+    workload: Workload,
+    watcher: Watcher,
+    killAfterMs?: number,
+  ) {
     super(options)
-    this.#workload = wanted
+    this.#workload = workload
     this.#watcher = watcher
     this.#killAfterMs = killAfterMs
     this.#needs = Resources.sum(
-      [...wanted.tasks, ...(wanted.executor ? [wanted.executor] : [])].map(one =>
+      [...workload.tasks, ...(workload.executor ? [workload.executor] : [])].map(one =>
         Resources.of(one.resources),
       ),
     )
@@ -148,8 +153,8 @@ export class ExecuteScheduler extends Scheduler {
     const { agent_id } = offer
     const { executor, tasks } = this.#workload
     let left = resources
-    const share = (wanted: ResourceRequest): ExecutorInfo['resources'] => {
-      const one = takeResources(left, Resources.of(wanted.resources), offer) ?? left
+    const share = (requested: ResourceRequest): ExecutorInfo['resources'] => {
+      const one = takeResources(left, Resources.of(requested.resources), offer) ?? left
       left = left.subtract(one)
       return [...one.list()]
     }
@@ -268,11 +273,11 @@ export class ExecuteScheduler extends Scheduler {
   }
 }
 
-/** Takes the wanted resources from an offer: exactly these, or else the same amounts of any reservation. Undefined if the offer is too small. */
-function takeResources(from: Resources, wanted: Resources, offer: Offer): Resources | undefined {
+/** Takes the requested resources from an offer: exactly these, or else the same amounts of any reservation. Undefined if the offer is too small. */
+function takeResources(from: Resources, requested: Resources, offer: Offer): Resources | undefined {
   const role = offer.allocation_info?.role
-  const exactly = role === undefined ? wanted : wanted.allocate(role)
-  return from.contains(exactly) ? exactly : from.find(amountsOf(wanted))
+  const exactly = role === undefined ? requested : requested.allocate(role)
+  return from.contains(exactly) ? exactly : from.find(amountsOf(requested))
 }
 
 /** Amounts of scalar resources by name, for `Resources.find`. */

@@ -64,7 +64,7 @@ export class Terminal implements Watcher {
   async whyNoOffer(frameworkId: string): Promise<string | undefined> {
     try {
       const path = `/offers/why?framework_id=${encodeURIComponent(frameworkId)}`
-      // Older masters answer 404.
+      // Older masters return 404.
       const { status, text } = await sendRequest(this.#server(), path)
       return status === 200 ? whyText(v.parse(WhyNoOffer, JSON.parse(text))) : undefined
     } catch {

@@ -22,7 +22,7 @@ export function statusText(status: TaskStatus, name: string): string[] {
   return lines
 }
 
-/** The master's answer to `/offers/why?framework_id=`. */
+/** The master's response to `/offers/why?framework_id=`. */
 export const WhyNoOffer = v.object({
   agents: v.number(),
   reasons: v.array(v.object({ reason: v.string(), agents: v.number() })),

@@ -34,7 +34,7 @@ export async function request(
     : statusError(server.address, response)
 }
 
-/** The texts in the answer's `Warning` header. */
+/** The texts in the response's `Warning` header. */
 export const warningsIn = ({ headers }: CommandResponse): string[] =>
   [...(headers?.warning ?? '').matchAll(/299 - "([^"]*)"/g)].map(([, text = '']) => text)
 

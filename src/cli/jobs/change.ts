@@ -24,7 +24,7 @@ interface Definition {
 const routeFor = (parents: readonly string[]): string =>
   parents.length > 0 ? '/dependency' : '/iso8601'
 
-/** The jobs in a file: one, or a list such as the answer of `GET /v1/scheduler/jobs`. */
+/** The jobs in a file: one, or a list such as the response of `GET /v1/scheduler/jobs`. */
 function definitionsIn(path: string): Definition[] {
   let found: unknown
   try {

@@ -43,9 +43,15 @@ export const configCommand: Command<typeof flags> = {
     const path = configPath()
     const { env } = process
     const config = (await loadConfig(env)) ?? {}
-    const setting = (name: string, variable: string, said: string | undefined, other: string) => {
-      const value = env[variable] ?? said ?? other
-      const from = env[variable] !== undefined ? variable : said !== undefined ? path : 'default'
+    const setting = (
+      name: string,
+      variable: string,
+      configured: string | undefined,
+      other: string,
+    ) => {
+      const value = env[variable] ?? configured ?? other
+      const from =
+        env[variable] !== undefined ? variable : configured !== undefined ? path : 'default'
       return { name, value, from }
     }
     const rows = [

@@ -1,4 +1,4 @@
-// mesos doctor: checks a cluster for common problems, and says what to do.
+// mesos doctor: checks a cluster for common problems, and suggests fixes.
 
 import { plural } from '../../base/plural.ts'
 import { defineFlags } from '../../base/flags.ts'

@@ -38,7 +38,7 @@ export async function waitForDrain(
   let lastServices: readonly string[] = []
   for (let lastDetails = ''; ; await new Promise(resolve => setTimeout(resolve, POLL_MS))) {
     const status = await pollDrain(masters, id).catch((error: unknown): DrainStatus => {
-      // The master does not answer, for example during an election. Keep asking.
+      // The master does not respond, for example during an election. Keep asking.
       if (error instanceof UserError && error.code !== 'conflict') return { state: error.message }
       throw error
     })

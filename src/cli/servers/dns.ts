@@ -176,7 +176,10 @@ export const dnsCommand: Command<typeof flags> = {
         runtime.delegate = 'names'
         runtime.spawn(names, 'names')
       })
-      log.info({ port: server.port, domain: values.domain, hostname }, 'serving DNS')
+      log.info(
+        { port: server.port, domain: values.domain, hostname },
+        'the DNS server now answers questions',
+      )
       return async () => server.close()
     })
   },

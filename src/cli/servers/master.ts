@@ -141,7 +141,7 @@ function problemsWithZk(
 
 const POLL_MS = 5
 
-/** Resolves to true when the master has read its registry, and to false if it ends before. While it recovers, the master answers 503. */
+/** Resolves to true when the master has read its registry, and to false if it ends before. While it recovers, the master returns 503. */
 async function leading(runtime: Runtime): Promise<boolean> {
   const query = new URLSearchParams()
   const request = {

@@ -25,7 +25,7 @@ export function measureProcess(metrics: Metrics): void {
   )
 }
 
-/** A file system that does not answer, such as a network mount whose server is down, must not hold up all other metrics. */
+/** A file system that does not respond, such as a network mount whose server is down, must not hold up all other metrics. */
 const STATFS_TIMEOUT_MS = 500
 
 export function measureDisk(metrics: Metrics, workDir: string): void {

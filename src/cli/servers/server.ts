@@ -17,7 +17,7 @@ import type { ServerLog } from './server-log.ts'
 
 export interface Server extends ServerLog {
   readonly runtime: Runtime
-  /** Host name or address for people and tools. */
+  /** Host name or address for clients. */
   readonly hostname: string
   /** Shuts the process down gracefully. */
   readonly end: (why: ShutdownReason) => void
@@ -33,8 +33,9 @@ export type ShutdownReason = 'done' | 'SIGINT' | 'SIGTERM' | 'parent' | 'told' |
 export type Finish = () => Promise<void>
 
 /**
- * Listens, calls `start`, and serves until a signal comes or an essential actor fails. Resolves to the exit status: 0 if a person or the parent
- * process wanted the end, otherwise 1, so that a supervisor starts the server again. `tokens`: as in `MemberOptions`. `socket`: as in
+ * Listens, calls `start`, and serves until a signal arrives or an essential actor fails. Resolves
+ * to the exit status: 0 if a user or the parent process requested the shutdown, otherwise 1, so
+ * that a supervisor restarts the server. `tokens`: as in `MemberOptions`. `socket`: as in
  * `systemRuntime`.
  */
 export async function serve(
@@ -80,7 +81,7 @@ export async function serve(
     fatal: (actor, error, lastEvents) => {
       log.error(
         { failed: actor, error, last_events: new LogLines(lastEvents) },
-        'an essential actor failed; exiting',
+        'the process cannot go on without this actor; exiting',
       )
       end('failure')
     },
@@ -159,7 +160,7 @@ async function discovered(command: string): Promise<string> {
 const discoveryError = (why: string): UserError =>
   new UserError('invalid_value', `'--ip_discovery_command' did not print an IP address: ${why}.`)
 
-/** The DNS name of an address. A failed lookup is an error: with a fallback, the server's name would change as soon as DNS answers again. */
+/** The DNS name of an address. A failed lookup is an error: with a fallback, the server's name would change as soon as DNS responds again. */
 async function nameOf(address: string): Promise<string> {
   const { lookupService } = await import('node:dns/promises')
   const { hostname: name } = await lookupService(address, 0).catch(() => ({ hostname: address }))

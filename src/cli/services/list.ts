@@ -46,9 +46,9 @@ export const inspectCommand: Command<typeof inspectFlags> = {
   flags: inspectFlags,
   positionals: [SERVICE],
   examples: ['mesos service inspect web'],
-  run: async (given, { positional: [said = ''] }) => {
+  run: async (given, { positional: [query = ''] }) => {
     const server = await findMarathon(given)
-    const { id } = await resolveService(server, said)
+    const { id } = await resolveService(server, query)
     const { app } = await read(server, `/v2/apps${id}`, v.object({ app: v.looseObject({}) }))
     process.stdout.write(objectText(given.json, app))
     return 0

@@ -186,7 +186,7 @@ async function follow(
   throw new UserError('not_found', `The service ${service.id} was deleted.`)
 }
 
-/** Returns false if the master could not be asked for the task, so that it is to be retried. */
+/** Returns false if the master could not be queried for the task, so that it is to be retried. */
 async function followInstance(given: Given, row: Row, lines: number | undefined): Promise<boolean> {
   const warn = (text: string): void => notice(`${row.id}: ${text}`)
   if (hasEnded(row)) await pause(FLUSH_DELAY_MS)

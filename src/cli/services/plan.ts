@@ -27,7 +27,7 @@ export interface Step {
   readonly before?: App
   readonly after?: App
   readonly changes: readonly string[]
-  /** How many instances are replaced. Older schedulers do not say. */
+  /** How many instances are replaced. Older schedulers do not report. */
   readonly outdated?: number
 }
 
@@ -167,7 +167,7 @@ export const keepsDefinitions = ({ steps }: Plan): boolean =>
 
 export const isGlobal = ({ labels }: App): boolean => labels?.[ON_EVERY_AGENT] === 'true'
 
-/** The definition as it is stored: for a global service, answers count its agents as instances. */
+/** The definition as it is stored: for a global service, responses count its agents as instances. */
 export const stored = (app: App): App =>
   isGlobal(app) ? { ...app, instances: Math.min(1, app.instances) } : app
 

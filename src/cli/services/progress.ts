@@ -46,7 +46,7 @@ export const forced = (path: string, { force }: { readonly force: boolean }): st
   force ? `${path}${path.includes('?') ? '&' : '?'}force=true` : path
 
 export interface Poller {
-  /** Undefined if the scheduler does not answer. The next request then looks for a new leader. */
+  /** Undefined if the scheduler does not respond. The next request then looks for a new leader. */
   ask<T>(request: (server: Server) => Promise<T>): Promise<T | undefined>
   /** Prints each line only once, because failing instances repeat their states. */
   report(lines: readonly string[]): void

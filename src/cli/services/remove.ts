@@ -277,7 +277,7 @@ const UNREACHABLE_TIMEOUT_MS = 10_000
 
 const Agents = v.object({ slaves: v.array(v.object({ id: v.string(), active: v.boolean() })) })
 
-/** Finds the volumes that no active agent has. If no master answers, it finds none. */
+/** Finds the volumes that no active agent has. If no master responds, it finds none. */
 function unreachableVolumeFinder(
   masters: Masters,
 ): (volumes: readonly Volume[]) => Promise<readonly Volume[]> {

@@ -10,7 +10,7 @@ const STABLE_MS = seconds(5)
 const RECOVERY_MS = seconds(15)
 const FAILING_TIMEOUT_MS = seconds(20)
 export const PROGRESS_TIMEOUT_MS = minutes(5)
-/** Older schedulers do not say that a service is failing, so its failures are counted here. */
+/** Older schedulers do not report that a service is failing, so its failures are counted here. */
 const MAX_FAILURES = 3
 
 export interface Observation {

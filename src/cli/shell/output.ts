@@ -1,4 +1,4 @@
-// Output of commands: text for people, or JSON for programs.
+// Output of commands: text, or JSON with --json.
 
 import { flag } from '../../base/flags.ts'
 

@@ -1,4 +1,4 @@
-// Tables for people to read. Pure.
+// Formats text tables. Pure.
 
 /** Each column is two blanks wider than its longest cell. */
 export function table(rows: readonly (readonly string[])[]): string {

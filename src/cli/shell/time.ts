@@ -11,7 +11,7 @@ const SHORT: Readonly<Record<string, string>> = {
   w: 'weeks',
 }
 
-/** A duration as in Mesos (`90mins`), or with the short units that people type: `90m`, `2h`, `1d`, `1h30m`. */
+/** A duration as in Mesos (`90mins`), or with the short units: `90m`, `2h`, `1d`, `1h30m`. */
 export function parseShortDuration(text: string): number {
   const input = text.replaceAll(' ', '')
   const parts = input.match(/\d*\.?\d+[a-z]+/gi)

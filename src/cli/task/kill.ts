@@ -37,7 +37,7 @@ export const killCommand: Command<typeof flags> = {
   run: async (values, { positional }) => {
     const master = await findLeader(values)
     // If a name is wrong, nothing is killed.
-    const tasks = await Promise.all(positional.map(said => resolveTask(master, said)))
+    const tasks = await Promise.all(positional.map(query => resolveTask(master, query)))
     let status = 0
     await Promise.all(
       tasks.map(async task => {

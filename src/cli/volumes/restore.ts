@@ -200,7 +200,7 @@ async function sizeFor(
   )
 }
 
-/** Waits for the first bytes, so that nothing is created if the input fails at once. */
+/** Waits for the first bytes, so that nothing is created if the input fails immediately. */
 async function openArchive(file: string): Promise<AsyncIterable<Uint8Array>> {
   const name = file === '-' ? 'Standard input' : `The file ${file}`
   const input: AsyncIterable<Uint8Array> = file === '-' ? process.stdin : createReadStream(file)

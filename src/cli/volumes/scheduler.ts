@@ -32,7 +32,7 @@ const WAIT_TIMEOUT_MS = seconds(90)
 
 const pathOf = (id: string): string => `/v2/volumes/${encodeURIComponent(id)}`
 
-/** Undefined if the answer is 404. */
+/** Undefined if the response is 404. */
 async function get<T>(
   server: Server,
   path: string,

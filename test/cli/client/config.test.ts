@@ -51,7 +51,7 @@ t.test('invalid tables and values are rejected', async t => {
   ] as const) {
     t.throws(() => read(...lines), { code: 'invalid_flags', message }, lines.join())
   }
-  t.strictSame(read('[agent]', 'timeout = 0.5', 'ssl_verify = true'), { limitMs: 500 })
+  t.strictSame(read('[agent]', 'timeout = 0.5', 'ssl_verify = true'), { timeoutMs: 500 })
   t.strictSame(read('[master]', 'address = "//a:1"'), { master: 'a:1' })
 })
 
@@ -70,7 +70,7 @@ t.test('masters, credentials and the timeout are parsed', async t => {
   const zooKeeper = ['[master.zookeeper]', 'addresses = [', '  "z1:2181", "z2:2181"', ']']
   t.same(read(...zooKeeper, 'path = "/mesos"', '[agent]', 'ssl = false', 'timeout = 2'), {
     master: 'zk://z1:2181,z2:2181/mesos',
-    limitMs: 2_000,
+    timeoutMs: 2_000,
   })
   t.same(read('[marathon]', 'address = "m:8080"', '[chronos]', 'address = "http://c:4400/"'), {
     marathon: 'm:8080',

@@ -286,7 +286,7 @@ t.test('credentials are dropped on a redirect to another host', async t => {
     })
   t.equal((await ask(other)).status, 200)
   t.strictSame(seen.splice(0), ['Basic x', undefined])
-  t.equal((await ask(other, { follows: false })).status, 307)
+  t.equal((await ask(other, { followsRedirects: false })).status, 307)
   seen.length = 0
   const loop: string = await start(() => '/again')
   t.equal((await ask(loop)).status, 307, 'a circle ends')

@@ -29,7 +29,7 @@ t.test('non-voting masters are counted, unless already reported as down', async 
     leader('a:1', { 'registrar/log/voting': voting, 'registrar/log/ensemble_size': all })
   const recovered = (address: string, is: number) =>
     masterProbe(address, { metrics: { 'registrar/log/recovered': is } })
-  const away = { address: 'z:1', silent: { why: 'no', isRefused: true } }
+  const away = { address: 'z:1', failure: { why: 'no', isRefused: true } }
   const silence = 'z:1: the master does not respond: no'
   t.strictSame(find(recovered('b:1', 0), votes(3, 3)), [])
   t.strictSame(find(votes(null, 3)), [])
@@ -60,7 +60,7 @@ t.test('only real masters count for leader election findings', async t => {
     'x:1: this process is not a master',
     'a:1, b:1: no leader is elected',
   ])
-  const other = { ...leader('c:1'), said: { leading: true, masters: [] } }
+  const other = { ...leader('c:1'), leadership: { leading: true, masters: [] } }
   t.strictSame(find(leader('a:1'), masterProbe('b:1'), other), [
     'a:1, c:1: each of these masters leads a separate cluster',
   ])
@@ -88,7 +88,7 @@ const master = (address: string, more: Partial<MasterProbe> = {}): MasterProbe =
 })
 const leading = (address: string, pid = address, id = 'L') => ({
   ...master(address),
-  said: { leading: true, masters: [], leader: { id, pid: `master@${pid}`, port: 5050 } },
+  leadership: { leading: true, masters: [], leader: { id, pid: `master@${pid}`, port: 5050 } },
 })
 const facts = { own: '0.1.0', hasAgents: false }
 
@@ -111,6 +111,6 @@ t.test('leadership, advertised addresses and votes are checked', async t => {
   })
   const empty = master('b:1', { metrics: { 'registrar/log/recovered': 0 } })
   t.match(masterFindings([votes(2), empty], facts), [{ where: 'b:1', what: /1 master of 3 does/ }])
-  const away = { address: 'c:1', silent: { why: 'connection refused', isRefused: true } }
+  const away = { address: 'c:1', failure: { why: 'connection refused', isRefused: true } }
   t.match(find([votes(2), master('b:1'), away]), [/does not respond: connection refused/])
 })

@@ -75,7 +75,7 @@ t.test('invalid flag combinations are rejected', async t => {
 t.test('flags describe a task and its container', async t => {
   const task = (...argv: string[]) => {
     const { tasks, ...rest } = workloadOf(parse('--name=a', ...argv), '1f')
-    t.strictSame(rest, { shownAs: 'a' })
+    t.strictSame(rest, { displayName: 'a' })
     const [{ name, task_id, resources, ...more } = given('')] = tasks
     t.strictSame([tasks.length, name, task_id], [1, 'a', { value: 'a.1f' }])
     t.strictSame(resources, [scalar('cpus', 1), scalar('mem', 128)])

@@ -34,12 +34,12 @@ export class AgentCalls {
     this.#o = options
   }
 
-  /** Makes a call and reads its whole answer. Rejects with a `UserError` if it is refused. */
+  /** Makes a call and reads its whole response. Rejects with a `UserError` if it is refused. */
   async call(call: object): Promise<string> {
     return readBody(await this.#post(call, JSON_TYPE))
   }
 
-  /** Makes a call whose answer is the output of a program. */
+  /** Makes a call whose response is the output of a program. */
   async output(call: object): Promise<AsyncIterable<ProcessIO>> {
     const { address, noticeAfterMs = SLOW_NOTICE_MS, notice = toStandardError } = this.#o
     const slowNotice = setTimeout(() => {
@@ -156,7 +156,7 @@ async function* recordsOf(response: IncomingMessage): AsyncGenerator<ProcessIO> 
   }
 }
 
-/** Resolves with the whole answer. Rejects with the agent's message if the call was refused. */
+/** Resolves with the whole response. Rejects with the agent's message if the call was refused. */
 async function readBody(response: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = []
   let bytes = 0
