@@ -1,4 +1,4 @@
-// The commands of servers in the test's own process, at a loopback port of their choice.
+// Runs daemons in the test's process, on a free loopback port.
 
 import { syncBuiltinESMExports } from 'node:module'
 import { type AddressInfo, Server } from 'node:net'

@@ -1,4 +1,4 @@
-// A server that answers as a master does, and commands that are run against it in the test's own process.
+// A fake master with canned responses, and commands that run against it in the test's process.
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { Test } from 'tap'

@@ -1,4 +1,4 @@
-// The process of a test, with commands that run in it: what they print, and the terminal and the pauses that they see.
+// Runs commands in the test's process, capturing their output and faking terminals and timers.
 
 import { PassThrough } from 'node:stream'
 import type { Test } from 'tap'

@@ -191,7 +191,7 @@ t.test('mesos actors lists all actors of a process, or one', async t => {
     '/__processes__?id=slave(1)': [{ id: 'slave(1)', events: [], recent: [] }],
   })
   t.match(await master.run(actorsCommand), /^ID +WAITING[^\n]+\nmaster +0 +-\n$/)
-  const one = 'slave(1): 0 waiting\n\nNothing was served yet.\n'
+  const one = 'slave(1): 0 waiting\n\nNo events yet.\n'
   t.equal(await master.run(actorsCommand, 'slave(1)'), one)
   const other = await fakeMaster(t, {
     '/__processes__': [{ id: 'x', events: [], recent: [] }],
@@ -200,7 +200,7 @@ t.test('mesos actors lists all actors of a process, or one', async t => {
   t.match(await master.run(actorsCommand, at), /^ID[^\n]+\nx +0/)
   await t.rejects(master.run(actorsCommand, 'none'), {
     code: 'not_found',
-    message: `There is no actor 'none' at ${master.address}.`,
+    message: `Actor 'none' not found at ${master.address}.`,
   })
   t.match(await master.run(actorsCommand, '--address=x'), [/'x' is not host:port/])
 })

@@ -1,4 +1,4 @@
-// Scripts and unit files of released versions go on working: no flag vanishes, changes its kind or its default.
+// Flags of released daemons keep their names, types and defaults.
 
 import t from 'tap'
 import { agentFlags } from '../../src/agent/flags.ts'

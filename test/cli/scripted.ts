@@ -1,4 +1,4 @@
-// A server that answers by a script and notes what it is asked, and commands that ask it from the test's own process.
+// A fake server that follows a script and records requests, and commands that run against it.
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Test } from 'tap'

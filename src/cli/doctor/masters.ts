@@ -27,8 +27,8 @@ export function masterFindings(
   return [
     ...masters.flatMap(master => {
       const { address } = master
-      const silent = noResponseFinding(address, master, 'master')
-      if (silent) return [silent]
+      const noResponse = noResponseFinding(address, master, 'master')
+      if (noResponse) return [noResponse]
       const versions = versionFindings(address, master.version, own)
       if (versions.length > 0) return versions
       return [

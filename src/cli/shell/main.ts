@@ -116,8 +116,8 @@ function print(text: string): number {
   return 0
 }
 
-function usageError(name: string, errors: readonly string[], trouble: number): number {
+function usageError(name: string, errors: readonly string[], errorStatus: number): number {
   for (const error of errors) process.stderr.write(`${name}: ${error}\n`)
   process.stderr.write(`Try '${name} --help'.\n`)
-  return trouble
+  return errorStatus
 }

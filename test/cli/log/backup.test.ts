@@ -74,7 +74,7 @@ t.test('a backup can be read, and only a restored one can be started', async t =
 
 const isRoot = process.getuid?.() === 0
 t.test(
-  'what root mends still belongs to the master’s user',
+  "files restored by root still belong to the master's user",
   { skip: !isRoot && 'needs root' },
   async t => {
     const dir = directory(t)
@@ -117,7 +117,7 @@ t.test('restores in place, up to the first position that the copy lacks', async 
   t.strictSame(await open(log, 'a:1', []), [], 'and what was there stays')
 })
 
-t.test('a damaged log is no backup, and one without a registry is', async t => {
+t.test('a damaged log cannot be backed up, but one without a registry can', async t => {
   const dir = directory(t)
   const [log, other] = [join(dir, 'replicated_log'), join(dir, 'other')]
   await writeRecords(log, [[VOTING, written(0, entries[0]!)], [written(1, entries[1]!)]])
@@ -143,7 +143,7 @@ t.test('a damaged log is no backup, and one without a registry is', async t => {
   )
 })
 
-t.test('of a damaged log, what lies before the damage is restored', async t => {
+t.test('a damaged log is restored up to the damage', async t => {
   const dir = directory(t)
   const log = join(dir, 'replicated_log')
   const [first, second, last] = entries.map((bytes, position) => written(position, bytes))
@@ -160,22 +160,25 @@ t.test('of a damaged log, what lies before the damage is restored', async t => {
   })
 })
 
-t.test('the only member counts, whoever voted before and whatever the clock says', async t => {
-  const dir = directory(t)
-  const membership = { version: 7, members: ['a:1', 'b:1', 'c:1'] }
-  const change = { type: 'MEMBERS', membership } as const
-  const of = { type: 'write', proposal: 1, learned: true } as const
-  await writeRecords(join(dir, 'old'), [[VOTING, { ...of, position: 0, value: change }]])
-  const to = new FileStorage({ directory: join(dir, 'new') })
-  await copyLog(await viewLog(join(dir, 'old')), to, { self: 'a:1', nowMs: 5 })
-  const members = Members.fixed(['a:1', 'b:1', 'c:1'])
-  const storage = new FileStorage({ directory: join(dir, 'new') })
-  const runtime = await systemRuntime({ log: silentLogger })
-  const log = await Log.open({ storage, replicas: members })
-  runtime.spawn(log, 'log(1)')
-  await members.known
-  while (members.version === 0) await new Promise(setImmediate)
-  t.strictSame(members.addresses, ['a:1'])
-  await runtime.shutdown()
-  await log.closed
-})
+t.test(
+  'the restored replica is the only member, regardless of earlier votes and the clock',
+  async t => {
+    const dir = directory(t)
+    const membership = { version: 7, members: ['a:1', 'b:1', 'c:1'] }
+    const change = { type: 'MEMBERS', membership } as const
+    const of = { type: 'write', proposal: 1, learned: true } as const
+    await writeRecords(join(dir, 'old'), [[VOTING, { ...of, position: 0, value: change }]])
+    const to = new FileStorage({ directory: join(dir, 'new') })
+    await copyLog(await viewLog(join(dir, 'old')), to, { self: 'a:1', nowMs: 5 })
+    const members = Members.fixed(['a:1', 'b:1', 'c:1'])
+    const storage = new FileStorage({ directory: join(dir, 'new') })
+    const runtime = await systemRuntime({ log: silentLogger })
+    const log = await Log.open({ storage, replicas: members })
+    runtime.spawn(log, 'log(1)')
+    await members.known
+    while (members.version === 0) await new Promise(setImmediate)
+    t.strictSame(members.addresses, ['a:1'])
+    await runtime.shutdown()
+    await log.closed
+  },
+)

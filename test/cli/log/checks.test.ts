@@ -27,7 +27,7 @@ const accepted = { learned: false }
 const HOLE =
   ' (a replica that was down has such a hole until it has caught up; the only replica of a log never has)'
 
-t.test('positions without a value are a problem below one that is chosen', async t => {
+t.test('a hole below a chosen position is a problem', async t => {
   const problems = async (begin: number, ...entries: readonly LogEntry[]) => {
     const metadata = { status: 'VOTING', promised: 1 } as const
     const found = await checkEntries({ metadata, begin }, asyncOf(entries))
@@ -64,7 +64,7 @@ t.test('a replica that has not begun to vote holds no values', async t => {
   t.strictSame(await of('RECOVERING', nop(0)), [])
 })
 
-t.test('a registry is replayed as far as its entries fit', async t => {
+t.test('a registry is replayed up to the first invalid entry', async t => {
   const check = async (...entries: readonly LogEntry[]) => {
     const view = { metadata: { status: 'VOTING', promised: 1 }, begin: 0 } as const
     const { replay, ...facts } = await checkEntries(view, asyncOf(entries))
@@ -131,7 +131,7 @@ t.test('a registry is replayed as far as its entries fit', async t => {
 
 const snapshot = { agents: [agent('S9')], unreachable: [], gone: [] }
 
-t.test('two replicas agree as long as both know no other value to be chosen', async t => {
+t.test('two replicas agree unless they have different chosen values', async t => {
   const compare = (a: readonly LogEntry[], b: readonly LogEntry[]) =>
     compareReplicas(asyncOf(a), asyncOf(b))
   const at = (position: number, id: string, learned = true) =>
@@ -161,7 +161,7 @@ t.test('two replicas agree as long as both know no other value to be chosen', as
   t.strictSame(await compare([at(3, 'T')], [at(3, 'V')]), { first: broken, broken })
 })
 
-t.test('the registry at a position, or why it is not known', async t => {
+t.test('the registry is rebuilt at a position, or the error says why not', async t => {
   const viewOf = (entries: readonly LogEntry[]) =>
     ({
       end: entries.at(-1)?.position,
@@ -212,7 +212,7 @@ t.test('the registry at a position, or why it is not known', async t => {
   })
 })
 
-t.test('the files of a log', async t => {
+t.test('the files of a log are described', async t => {
   const whole: SegmentSurvey = {
     file: '/log/segment-1.log',
     fileBytes: 12,

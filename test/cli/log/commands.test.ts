@@ -1,4 +1,4 @@
-// The sub-commands of mesos-log as people run them, on logs that a log wrote, whole and damaged.
+// The subcommands of mesos-log, on intact and damaged logs.
 
 import {
   cpSync,
@@ -62,7 +62,7 @@ const segmentsIn = (dir: string): string[] =>
     .sort()
     .map(name => join(dir, name))
 
-t.test('replay picks by position and by text, for people and for programs', async t => {
+t.test('replay filters by position and pattern, as text and JSON', async t => {
   const where = `--work_dir=${await workDir(t)}`
   const [range, grep, json, none] = await Promise.all([
     mesosLog('replay', where, '--from=2', '--to=3'),
@@ -164,7 +164,7 @@ t.test('stat, export, dump-state and diff', async t => {
   t.match(bad, { status: 2, err: /Argument <B> is missing/ })
 })
 
-t.test('diff of two replicas: behind is no harm, two truths are', async t => {
+t.test('diff accepts a lagging replica, but not conflicting values', async t => {
   const [a, b, broken] = [directory(t), directory(t), directory(t)]
   const bytes = entriesOf([recover('M'), admit('S0'), admit('S1')])
   const other = entriesOf([recover('M'), admit('S0'), admit('S9')])
@@ -199,52 +199,49 @@ t.test('diff of two replicas: behind is no harm, two truths are', async t => {
   })
 })
 
-t.test(
-  'verify finds nothing in what a log wrote, over segments, elections and snapshots',
-  async t => {
-    const dir = directory(t)
-    const options = { segmentBytes: 1000, retainBytes: 2000 }
-    const many = entriesOf(Array.from({ length: 30 }, (_, i) => admit(`S${i}`)))
-    // Each is a new election, which fills what the one before may have left.
-    for (const from of [0, 10, 20]) {
-      await writeLog(
-        dir,
-        async writer => {
-          await Promise.all(many.slice(from, from + 10).map(bytes => writer.append(bytes)))
-        },
-        options,
-      )
-    }
+t.test('verify accepts a log with segments, elections and snapshots', async t => {
+  const dir = directory(t)
+  const options = { segmentBytes: 1000, retainBytes: 2000 }
+  const many = entriesOf(Array.from({ length: 30 }, (_, i) => admit(`S${i}`)))
+  // Each is a new election, which fills what the one before may have left.
+  for (const from of [0, 10, 20]) {
     await writeLog(
       dir,
       async writer => {
-        const agents = many.map((_, i) => agent(`S${i}`))
-        const snapshot = { agents, unreachable: [], gone: [] }
-        const position = await writer.append(encodeEntry(entry({ snapshot, sequence: 30 })))
-        await writer.truncate(position!)
-        await writer.append(encodeEntry(entry({ operations: [unreachable('S3')], sequence: 30 })))
+        await Promise.all(many.slice(from, from + 10).map(bytes => writer.append(bytes)))
       },
       options,
     )
-    const [verified, stat] = await Promise.all([
-      mesosLog('verify', `--path=${dir}`, '--json'),
-      mesosLog('stat', `--path=${dir}`),
-    ])
-    t.equal(verified.status, 0)
-    const report = JSON.parse(verified.out) as { segments: unknown[] }
-    t.match(report, {
-      ok: true,
-      problems: { length: 0 },
-      begin: 31,
-      promised: 4,
-      registry: { agents: 29, unreachable: 1, operations: 31 },
-    })
-    t.ok(report.segments.length > 1)
-    t.match(stat.out, /snapshots +1, the last at 31/)
-  },
-)
+  }
+  await writeLog(
+    dir,
+    async writer => {
+      const agents = many.map((_, i) => agent(`S${i}`))
+      const snapshot = { agents, unreachable: [], gone: [] }
+      const position = await writer.append(encodeEntry(entry({ snapshot, sequence: 30 })))
+      await writer.truncate(position!)
+      await writer.append(encodeEntry(entry({ operations: [unreachable('S3')], sequence: 30 })))
+    },
+    options,
+  )
+  const [verified, stat] = await Promise.all([
+    mesosLog('verify', `--path=${dir}`, '--json'),
+    mesosLog('stat', `--path=${dir}`),
+  ])
+  t.equal(verified.status, 0)
+  const report = JSON.parse(verified.out) as { segments: unknown[] }
+  t.match(report, {
+    ok: true,
+    problems: { length: 0 },
+    begin: 31,
+    promised: 4,
+    registry: { agents: 29, unreachable: 1, operations: 31 },
+  })
+  t.ok(report.segments.length > 1)
+  t.match(stat.out, /snapshots +1, the last at 31/)
+})
 
-t.test('verify names every damage by file and byte, and goes on behind it', async t => {
+t.test('verify reports each corruption by file and offset, and continues after it', async t => {
   const dir = directory(t)
   await writeLog(
     dir,
@@ -290,7 +287,7 @@ t.test('verify names every damage by file and byte, and goes on behind it', asyn
   })
 })
 
-t.test('a torn tail is told, and is no problem', async t => {
+t.test('a torn tail is reported, but is not a problem', async t => {
   const dir = await workDir(t)
   const [file] = segmentsIn(join(dir, 'replicated_log'))
   const stat = await mesosLog('stat', `--work_dir=${dir}`, '--json')
@@ -301,7 +298,7 @@ t.test('a torn tail is told, and is no problem', async t => {
   t.match(err, /of a write that was not completed/)
 })
 
-t.test('verify finds what has right checksums and should not be there', async t => {
+t.test('verify finds invalid records with correct checksums', async t => {
   const [first, second] = entriesOf([recover('M'), admit('S0')])
   const cases: readonly (readonly [string, readonly ReplicaRecord[], RegExp])[] = [
     [
@@ -366,7 +363,7 @@ t.test('verify finds what has right checksums and should not be there', async t 
   await Promise.all(cases.map(check))
 })
 
-t.test('initialize, and benchmark what was initialized', async t => {
+t.test('an initialized log can be benchmarked', async t => {
   const dir = directory(t)
   const log = join(dir, 'log')
   t.match(await mesosLog('initialize', `--path=${log}`), { status: 0, out: /is VOTING/ })
@@ -411,7 +408,7 @@ t.test('initialize, and benchmark what was initialized', async t => {
   })
 })
 
-t.test('a command line that cannot be is refused with what to do', async t => {
+t.test('an invalid command line is rejected with a hint', async t => {
   const dir = directory(t)
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
     [['verify'], /'--work_dir' and '--path' is required/],

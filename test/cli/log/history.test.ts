@@ -1,4 +1,4 @@
-// The registry of the past at any position is the one that replaying from the beginning gives.
+// The registry at any past position equals a replay from the beginning.
 
 import t from 'tap'
 import { History } from '../../../src/cli/log/past/history.ts'
@@ -59,7 +59,7 @@ const registry = fc
   })
   .filter(entries => entries.length > 0)
 
-t.test('in whatever order positions are asked for, and however few copies are kept', async t => {
+t.test('the result is independent of the query order and the number of cached copies', async t => {
   const property = fc.asyncProperty(
     registry,
     fc.integer({ min: 1, max: 7 }),

@@ -1,4 +1,4 @@
-// mesos-log at its limits: logs that are damaged or change while they are read, the load of a benchmark, and what commands need.
+// mesos-log with damaged or changing logs, benchmark load, and missing arguments.
 
 import fs, { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -55,7 +55,7 @@ async function log(t: Test, damaged?: number): Promise<string> {
   return path
 }
 
-t.test('each command says what it cannot do without', async t => {
+t.test('commands report their missing arguments', async t => {
   for (const [command, ...needed] of [
     [backupCommand, '--to'],
     [restoreCommand, '--from', '--work_dir', '--self'],
@@ -86,36 +86,33 @@ t.test('each command says what it cannot do without', async t => {
     t.match(listenProblem(text), 'is not an address')
 })
 
-t.test(
-  'of a damaged log only what lies before the damage is shown, and never as all of it',
-  async t => {
-    const { told } = await scripted(t, [], {})
-    const path = await log(t, 1)
-    const at = `--path=${path}`
-    for (const [command, ...argv] of [
-      [readCommand],
-      [exportCommand],
-      [replayCommand],
-      [statCommand],
-      [dumpStateCommand],
-      [dumpStateCommand, '--at=2'],
-      [diffCommand, '0', '0'],
-      [diffCommand, '0', '2'],
-    ] as const)
-      t.match(await told(command, at, ...argv), /^data_damaged: /, command.name)
-    t.match(await told(dumpStateCommand, at, '--at=0'), { status: 0, out: '"position": 0' })
-    t.match(await told(dumpStateCommand, `--path=${await log(t)}`, '--at=9'), /^not_found: /)
-    const { status, out } = (await told(verifyCommand, at, '--json')) as {
-      status: number
-      out: string
-    }
-    t.match(
-      { ...JSON.parse(out), status },
-      { status: 1, ok: false, problems: { length: 1, 0: { file: path, offset: Number } } },
-    )
-    t.match(await told(verifyCommand, at), { status: 1, out: /\nPROBLEM: .*\n1 problem\.\n$/ })
-  },
-)
+t.test('a damaged log is shown up to the damage, and marked as incomplete', async t => {
+  const { told } = await scripted(t, [], {})
+  const path = await log(t, 1)
+  const at = `--path=${path}`
+  for (const [command, ...argv] of [
+    [readCommand],
+    [exportCommand],
+    [replayCommand],
+    [statCommand],
+    [dumpStateCommand],
+    [dumpStateCommand, '--at=2'],
+    [diffCommand, '0', '0'],
+    [diffCommand, '0', '2'],
+  ] as const)
+    t.match(await told(command, at, ...argv), /^data_damaged: /, command.name)
+  t.match(await told(dumpStateCommand, at, '--at=0'), { status: 0, out: '"position": 0' })
+  t.match(await told(dumpStateCommand, `--path=${await log(t)}`, '--at=9'), /^not_found: /)
+  const { status, out } = (await told(verifyCommand, at, '--json')) as {
+    status: number
+    out: string
+  }
+  t.match(
+    { ...JSON.parse(out), status },
+    { status: 1, ok: false, problems: { length: 1, 0: { file: path, offset: Number } } },
+  )
+  t.match(await told(verifyCommand, at), { status: 1, out: /\nPROBLEM: .*\n1 problem\.\n$/ })
+})
 
 t.test('a log whose files change while it is read is read again, five times at most', async t => {
   const [whole, damaged] = [await log(t), await log(t, 1)]
@@ -156,7 +153,7 @@ t.test('a log whose files change while it is read is read again, five times at m
   t.equal(listing(join(whole, 'none')), '')
 })
 
-t.test('a log without values is no backup, and nothing is left of the attempt', async t => {
+t.test('an empty log cannot be backed up, and the attempt leaves no files', async t => {
   const { told } = await scripted(t, [], {})
   const dir = directory(t)
   const at = (name: string) => join(dir, name)
@@ -199,7 +196,7 @@ t.test(
   },
 )
 
-t.test('a benchmark keeps so many appends under way, and measures each by itself', async t => {
+t.test('a benchmark keeps the given number of appends outstanding, and measures each', async t => {
   let nowMs = 1_000
   t.capture(performance, 'now', () => nowMs)
   const waiting: (() => void)[] = []
@@ -288,34 +285,31 @@ t.test(
   },
 )
 
-t.test(
-  'what is put aside leaves the memory by the megabyte, and is read back in any parts',
-  async t => {
-    const writes: number[] = []
-    const { writeSync, readSync } = fs
-    const spill = new Spill()
-    t.teardown(() => spill.close())
-    // A disk may take and give less than it is asked for.
-    replaceBuiltin(t, fs, 'writeSync', (file: number, bytes: Buffer, from: number) => {
-      if (file <= 2) return writeSync(file, bytes, from)
-      writes.push(writeSync(file, bytes, from, Math.min(600_000, bytes.length - from)))
-      return writes.at(-1)
-    })
-    replaceBuiltin(
-      t,
-      fs,
-      'readSync',
-      (file: number, bytes: Buffer, from: number, length: number, at: number) =>
-        readSync(file, bytes, from, Math.min(length, 3), at),
-    )
-    spill.append(new Uint8Array(2 ** 20 - 2))
-    t.strictSame(writes, [])
-    spill.append(Uint8Array.of(1, 2))
-    const reused = Uint8Array.of(3, 4, 5)
-    spill.append(reused)
-    reused.fill(0)
-    t.strictSame(writes, [600_000, 2 ** 20 - 600_000])
-    t.strictSame([...spill.read(2 ** 20 - 2, spill.sizeBytes - 1)], [1, 2, 3, 4])
-    t.throws(() => spill.read(spill.sizeBytes, spill.sizeBytes + 1))
-  },
-)
+t.test('spilled data leaves memory by the megabyte, and can be read back in any range', async t => {
+  const writes: number[] = []
+  const { writeSync, readSync } = fs
+  const spill = new Spill()
+  t.teardown(() => spill.close())
+  // A disk may take and give less than it is asked for.
+  replaceBuiltin(t, fs, 'writeSync', (file: number, bytes: Buffer, from: number) => {
+    if (file <= 2) return writeSync(file, bytes, from)
+    writes.push(writeSync(file, bytes, from, Math.min(600_000, bytes.length - from)))
+    return writes.at(-1)
+  })
+  replaceBuiltin(
+    t,
+    fs,
+    'readSync',
+    (file: number, bytes: Buffer, from: number, length: number, at: number) =>
+      readSync(file, bytes, from, Math.min(length, 3), at),
+  )
+  spill.append(new Uint8Array(2 ** 20 - 2))
+  t.strictSame(writes, [])
+  spill.append(Uint8Array.of(1, 2))
+  const reused = Uint8Array.of(3, 4, 5)
+  spill.append(reused)
+  reused.fill(0)
+  t.strictSame(writes, [600_000, 2 ** 20 - 600_000])
+  t.strictSame([...spill.read(2 ** 20 - 2, spill.sizeBytes - 1)], [1, 2, 3, 4])
+  t.throws(() => spill.read(spill.sizeBytes, spill.sizeBytes + 1))
+})

@@ -1,3 +1,5 @@
+// Replaying registry operations, and formatting log entries.
+
 import t from 'tap'
 import { figures } from '../../../src/cli/log/benchmark/figures.ts'
 import { changesBetween, changeText } from '../../../src/cli/log/registry/changes.ts'
@@ -8,7 +10,7 @@ import type { Operation } from '../../../src/master/registry/operations.ts'
 import { Registry } from '../../../src/master/registry/registry.ts'
 import { admit, agent, appended, recover, stepsIn, TIME_MS, unreachable } from './logs.ts'
 
-t.test('every operation is a step: who, why, what it changed, how much there is then', async t => {
+t.test('each step has its author, cause, changes and resulting counts', async t => {
   const all = await stepsIn([
     { position: 0, promised: 1, performed: 1, learned: true, truncated: false, type: 'NOP' },
     appended(1, { operations: [recover('M')] }),
@@ -45,14 +47,14 @@ t.test('every operation is a step: who, why, what it changed, how much there is 
   ])
 })
 
-t.test('what was written before there were causes is replayed, and says so', async t => {
+t.test('entries without a cause are replayed and marked', async t => {
   const { cause: _, ...old } = admit('S0')
   const [step] = await stepsIn([appended(1, { operations: [old] })])
   t.match(stepText(step!), /by not recorded; written by master M\n/)
   t.equal(step?.cause, undefined)
 })
 
-t.test('an operation that does not fit is an error, unless it may never be chosen', async t => {
+t.test('an invalid operation is an error, unless it may never be chosen', async t => {
   const twice = [admit('S0'), admit('S0')]
   await t.rejects(stepsIn([appended(1, { operations: twice })]), {
     code: 'data_damaged',

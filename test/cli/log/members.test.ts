@@ -20,7 +20,7 @@ import {
 import { inProcessCommands, withoutPauses } from '../in-process.ts'
 import { errorsOf } from '../daemons.ts'
 
-t.test('which flags of a replica go together', async t => {
+t.test('invalid flag combinations of a replica are rejected', async t => {
   const errorsAt = (command: AnyCommand, ...argv: string[]) =>
     errorsOf(command, '--path=/x', ...argv)
   const three = '--replicas=a:1,b:1,c:1'
@@ -51,7 +51,7 @@ t.test('which flags of a replica go together', async t => {
   ])
 })
 
-t.test('work that takes too long is given up', async t => {
+t.test('work is abandoned after its timeout', async t => {
   t.equal(await withTimeout(60_000, 'It was not done', async () => 7), 7)
   await t.rejects(
     withTimeout(60_000, '', () => Promise.reject(new Error('no'))),

@@ -1,4 +1,4 @@
-// The whole output of the sub-commands of mesos-log: for people and for programs.
+// The complete text and JSON output of the subcommands of mesos-log.
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

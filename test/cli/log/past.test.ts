@@ -1,4 +1,4 @@
-// The past of a cluster as the dashboard gets it from mesos-log replay --serve.
+// The past cluster states that mesos-log replay --serve gives the dashboard.
 
 import t, { type Test } from 'tap'
 import { bodyText } from '../../../src/actors/http.ts'
@@ -174,7 +174,7 @@ t.test('the lists at a position', async t => {
   t.strictSame(await states('search=S4'), { S4: 'drained' })
 })
 
-t.test('answers that do not change, and questions that have none', async t => {
+t.test('static endpoints are served, and unsupported ones rejected', async t => {
   const { ask } = await past(t)
   const { headers = {} } = await ask('/state?position=4')
   t.match(headers, { etag: /^"[\w-]{12}-4"$/, 'cache-control': 'no-cache' })
@@ -197,7 +197,7 @@ t.test('answers that do not change, and questions that have none', async t => {
   t.equal((await ask('/state', { method: 'POST' })).status, 405)
 })
 
-t.test('an address to listen on', async t => {
+t.test('the listen address is parsed', async t => {
   t.strictSame(parseListen('10.0.0.1:80'), { ip: '10.0.0.1', port: 80 })
   for (const text of ['127.0.0.1:0', '127.0.0.1:65535']) t.equal(listenProblem(text), undefined)
   t.equal(listenProblem('127.0.0.1:65536'), 'there is no port 65536')
@@ -205,7 +205,7 @@ t.test('an address to listen on', async t => {
   t.match(listenProblem('host:80'), "'host'")
 })
 
-t.test('it is served until somebody ends it', async t => {
+t.test('the server runs until it is stopped', async t => {
   const dir = directory(t)
   const entries = entriesOf([recover('M'), admit('S0'), admit('S1')])
   await writeRecords(dir, [[VOTING, ...entries.map((bytes, i) => written(i, bytes))]])

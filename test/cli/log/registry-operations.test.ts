@@ -1,4 +1,4 @@
-// The operations on the registry, and the changes that they made, in the words of mesos-log.
+// How mesos-log describes registry operations and their changes.
 
 import t from 'tap'
 import { changeText } from '../../../src/cli/log/registry/changes.ts'
@@ -156,7 +156,7 @@ const TOLD: readonly (readonly [Operation, string, ...string[]])[] = [
   ],
 ]
 
-t.test('each operation is told with what it changed, and with nothing else', async t => {
+t.test('each operation is described with exactly its changes', async t => {
   const steps = await stepsIn(
     TOLD.map(([operation], sequence) => appended(sequence, { operations: [operation], sequence })),
   )
@@ -166,29 +166,32 @@ t.test('each operation is told with what it changed, and with nothing else', asy
   )
 })
 
-t.test('many changes are cut short, and a snapshot is written by the master itself', async t => {
-  const agents = Array.from({ length: 21 }, (_, i) => agent(`S${i}`))
-  const empty = { agents: [], unreachable: [], gone: [] }
-  const [first, , second] = await stepsIn([
-    appended(1, { snapshot: { ...empty, agents }, sequence: 30 }),
-    appended(2, { operations: [recover('M')], sequence: 30 }),
-    appended(3, { snapshot: empty, sequence: 31 }),
-  ])
-  const head = (position: number, by: string) => [
-    `${position}  2026-01-31 13:45:00.123Z  snapshot of the whole registry`,
-    `    by ${by}, of itself`,
-  ]
-  t.strictSame(stepText(first!).split('\n'), [
-    ...head(1, 'master M'),
-    '    registry: 21 agents, 0 unreachable, 0 gone',
-  ])
-  t.strictSame(stepText(second!).split('\n'), [
-    ...head(3, 'master M'),
-    '    - master M at master@10.0.0.1:5050',
-    ...agents
-      .slice(0, 19)
-      .map(({ id }) => `    - agent ${id?.value} (${id?.value}.example:5051, cpus:4)`),
-    '    … and 2 more',
-    '    registry: 0 agents, 0 unreachable, 0 gone',
-  ])
-})
+t.test(
+  'long lists of changes are truncated, and a snapshot is attributed to the master',
+  async t => {
+    const agents = Array.from({ length: 21 }, (_, i) => agent(`S${i}`))
+    const empty = { agents: [], unreachable: [], gone: [] }
+    const [first, , second] = await stepsIn([
+      appended(1, { snapshot: { ...empty, agents }, sequence: 30 }),
+      appended(2, { operations: [recover('M')], sequence: 30 }),
+      appended(3, { snapshot: empty, sequence: 31 }),
+    ])
+    const head = (position: number, by: string) => [
+      `${position}  2026-01-31 13:45:00.123Z  snapshot of the whole registry`,
+      `    by ${by}, of itself`,
+    ]
+    t.strictSame(stepText(first!).split('\n'), [
+      ...head(1, 'master M'),
+      '    registry: 21 agents, 0 unreachable, 0 gone',
+    ])
+    t.strictSame(stepText(second!).split('\n'), [
+      ...head(3, 'master M'),
+      '    - master M at master@10.0.0.1:5050',
+      ...agents
+        .slice(0, 19)
+        .map(({ id }) => `    - agent ${id?.value} (${id?.value}.example:5051, cpus:4)`),
+      '    … and 2 more',
+      '    registry: 0 agents, 0 unreachable, 0 gone',
+    ])
+  },
+)

@@ -1,3 +1,5 @@
+// The output of mesos actors.
+
 import t from 'tap'
 import { actorsTable, actorText, type ActorView } from '../../../src/cli/operator/actors-text.ts'
 
@@ -24,7 +26,7 @@ const master: ActorView = {
 }
 const idle: ActorView = { id: 'files', events: [], recent: [] }
 
-t.test('a list has a line for each actor', t => {
+t.test('the list has a line for each actor', t => {
   t.equal(
     actorsTable([master, idle]),
     [
@@ -37,7 +39,7 @@ t.test('a list has a line for each actor', t => {
   t.end()
 })
 
-t.test('one actor is shown with all that is kept of it, and what waits', t => {
+t.test('a single actor is shown with its recent and queued events', t => {
   t.equal(
     actorText(master),
     [

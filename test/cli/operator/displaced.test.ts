@@ -1,4 +1,4 @@
-// What a drain says about the services that it displaces.
+// The report of a drain on the services that it displaces.
 
 import t from 'tap'
 import { displacedFrom } from '../../../src/cli/operator/displaced.ts'

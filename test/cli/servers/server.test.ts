@@ -120,7 +120,7 @@ t.test('--log_dir writes in a thread, and a hanging disk does not block the exit
   workers[0]!.emit('error', new Error('full'))
   t.strictSame(
     said().map(({ args }) => args[0]),
-    ['mesos-master: no more of the log is written to /logs: full\n'],
+    ['mesos-master: stopped writing the log to /logs: full\n'],
   )
   log.info('lost')
   t.equal(lostLines!(), 1)

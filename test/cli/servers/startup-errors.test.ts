@@ -67,7 +67,7 @@ t.test('an agent that fails to start releases its directory', async t => {
     )
   const long = `--runtime_dir=${dir}/${'r'.repeat(100)}`
   t.match(await elsewhere(`--work_dir=${dir}/work`, long, sockets), {
-    err: /^mesos-agent: The socket of .* cannot be .*r\/agent\.sock: it has \d+ bytes/,
+    err: /^mesos-agent: Cannot use .*r\/agent\.sock for .*: it has \d+ bytes/,
   })
   t.match(await elsewhere(`--work_dir=${dir}/work`, long, '--quiet'), refused('the file'))
   t.match(await elsewhere(`--work_dir=${dir}/none`, long), { err: `${dir}/none does not exist.` })

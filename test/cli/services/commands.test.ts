@@ -38,7 +38,7 @@ t.test('a Compose file is planned, deployed, updated and rolled back', async t =
 
   write('services:\n  web: {build: .}\n')
   await t.rejects(outcome(deployCommand, path, '--yes'), {
-    message: /compose\.yaml:2: services\.web\.build is not possible/,
+    message: /compose\.yaml:2: services\.web\.build is not supported/,
   })
   await t.rejects(outcome(deployCommand, `${path}.old`), { message: /Cannot read/ })
 })
