@@ -159,17 +159,17 @@ t.test('resources are released from the column that holds them, offered or used'
   join('f')
   a.allocate()
   a.markUsed('f', 'a', 'f', R('cpus:6;mem:100'))
-  const books = () => [shown(a.consumed('f')), describeOffer(a.free('a'))]
+  const totals = () => [shown(a.consumed('f')), describeOffer(a.free('a'))]
   a.recover('f', 'a', 'f', R('cpus:1'))
-  t.strictSame(books(), ['cpus:6;mem:100', 'cpus:1'])
+  t.strictSame(totals(), ['cpus:6;mem:100', 'cpus:1'])
   a.recover('f', 'a', 'f', R('cpus:2'))
-  t.strictSame(books(), ['cpus:4;mem:100', 'cpus:3'], 'so many are not offered')
+  t.strictSame(totals(), ['cpus:4;mem:100', 'cpus:3'], 'so many are not offered')
   a.release('f', 'a', 'f', R('mem:200'))
-  t.strictSame(books(), ['cpus:4;mem:100', 'cpus:3;mem:200'], 'so much is not used')
+  t.strictSame(totals(), ['cpus:4;mem:100', 'cpus:3;mem:200'], 'so much is not used')
   a.release('f', 'a', 'f', R('mem:50'))
-  t.strictSame(books(), ['cpus:4;mem:50', 'cpus:3;mem:250'])
+  t.strictSame(totals(), ['cpus:4;mem:50', 'cpus:3;mem:250'])
   a.removeAgent('a')
-  t.strictSame([...books(), a.share('f')], ['', '', 0])
+  t.strictSame([...totals(), a.share('f')], ['', '', 0])
 })
 
 t.test('a role exists while a framework subscribes to it or holds resources in it', async t => {

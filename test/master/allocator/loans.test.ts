@@ -36,17 +36,17 @@ function borrowed() {
     fixture.quota(role, guarantee)
     return framework
   }
-  return { bed: fixture, wants, called: () => named(reclaimsForGuarantees(fixture.state)) }
+  return { fixture, wants, called: () => named(reclaimsForGuarantees(fixture.state)) }
 }
 
 t.test('for a guarantee, offers are reclaimed first, then the most recent loans', async t => {
-  const { bed, wants, called } = borrowed()
+  const { fixture, wants, called } = borrowed()
   for (const id of ['o1', 'o2']) {
-    bed.addAgent(id, 'cpus:2')
-    bed.offer('x', id, lent('cpus:1'))
+    fixture.addAgent(id, 'cpus:2')
+    fixture.offer('x', id, lent('cpus:1'))
   }
-  bed.use('x', 'o1', 'cpus:1')
-  bed.offer('x', 'o2', 'cpus:1')
+  fixture.use('x', 'o1', 'cpus:1')
+  fixture.offer('x', 'o2', 'cpus:1')
   wants('db', 'cpus:5')
   t.strictSame(called(), [
     'x o1 lent cpus:1 for db',
@@ -57,8 +57,8 @@ t.test('for a guarantee, offers are reclaimed first, then the most recent loans'
 })
 
 t.test('no loan is reclaimed for two roles, and free resources count once', async t => {
-  const { bed, wants, called } = borrowed()
-  bed.addAgent('free', 'cpus:2')
+  const { fixture, wants, called } = borrowed()
+  fixture.addAgent('free', 'cpus:2')
   wants('a', 'cpus:1')
   t.strictSame(called(), [])
   wants('b', 'cpus:1.5')
@@ -73,25 +73,25 @@ t.test('no loan is reclaimed for two roles, and free resources count once', asyn
 })
 
 t.test('loans are reclaimed only from agents that the owner can use', async t => {
-  const { bed, wants, called } = borrowed()
-  bed.addAgent('free', 'cpus:1')
+  const { fixture, wants, called } = borrowed()
+  fixture.addAgent('free', 'cpus:1')
   wants('a', 'cpus:1', onlyOn('a', 'old'))
   wants('b', 'cpus:1', onlyOn('b', 'middle'))
-  bed.join('idle', {}, 'a').hasDemand = false
+  fixture.join('idle', {}, 'a').hasDemand = false
   t.strictSame(called(), ['x old lent cpus:1 for a', 'x middle lent cpus:1 for b'])
-  bed.agent('old').inactiveReason = 'away'
+  fixture.agent('old').inactiveReason = 'away'
   t.strictSame(called(), ['x middle lent cpus:1 for b'])
 })
 
 t.test('roles are grouped by the agents that they can use', async t => {
-  const { bed, wants, called } = borrowed()
-  bed.addAgent('gpu', 'cpus:2;gpus:1')
-  bed.offer('x', 'gpu', lent('cpus:2'))
+  const { fixture, wants, called } = borrowed()
+  fixture.addAgent('gpu', 'cpus:2;gpus:1')
+  fixture.offer('x', 'gpu', lent('cpus:2'))
   wants('a', 'cpus:1')
   wants('b', 'cpus:1', { takesGpus: true })
   wants('c', 'cpus:1')
-  bed.join('idle in b', {}, 'b').hasDemand = false
-  bed.join('idle in c', { takesGpus: true }, 'c').hasDemand = false
+  fixture.join('idle in b', {}, 'b').hasDemand = false
+  fixture.join('idle in c', { takesGpus: true }, 'c').hasDemand = false
   t.strictSame(called(), [
     'x young lent cpus:1 for a',
     'x gpu lent cpus:1 for b',
@@ -100,35 +100,38 @@ t.test('roles are grouped by the agents that they can use', async t => {
 })
 
 t.test('nothing is reclaimed for an idle owner, or from the owner itself', async t => {
-  const { bed, wants, called } = borrowed()
+  const { fixture, wants, called } = borrowed()
   const db = wants('db', 'cpus:1')
-  bed.state.accounts.isIncomplete = true
+  fixture.state.accounts.isIncomplete = true
   t.strictSame(called(), [])
-  bed.state.accounts.isIncomplete = false
+  fixture.state.accounts.isIncomplete = false
   db.hasDemand = false
   t.strictSame(called(), [])
-  bed.quota('x', 'cpus:1')
+  fixture.quota('x', 'cpus:1')
   t.strictSame(called(), [])
   db.hasDemand = true
-  bed.use('x', 'young', lent('cpus:2'), -1)
-  bed.use('x', 'young', 'cpus:2')
+  fixture.use('x', 'young', lent('cpus:2'), -1)
+  fixture.use('x', 'young', 'cpus:2')
   t.strictSame(called(), ['x middle lent cpus:1 for db'])
   t.strictSame(
-    Array.from(bed.state.lenders, ({ id }) => id),
+    Array.from(fixture.state.lenders, ({ id }) => id),
     ['old', 'middle'],
   )
 })
 
 t.test("the reclaimed amount grows each second while the owner's demand lasts", async t => {
-  const { bed, wants } = borrowed()
+  const { fixture, wants } = borrowed()
   const db = wants('db', 'cpus:5')
-  const idle = bed.join('idle', {}, 'db')
+  const idle = fixture.join('idle', {}, 'db')
   idle.hasDemand = false
   db.lastTaskSize = Q('cpus:0.001')
   db.wake(60_000)
   const at = (ms: number) => {
-    bed.nowMs = 60_000 + ms
-    return reclaimsForGuarantees(bed.state).reduce((sum, it) => sum + it.resources.get('cpus'), 0)
+    fixture.nowMs = 60_000 + ms
+    return reclaimsForGuarantees(fixture.state).reduce(
+      (sum, it) => sum + it.resources.get('cpus'),
+      0,
+    )
   }
   t.strictSame([0, 999, 1_000, 4_999, 5_000].map(at), [0.004, 0.004, 0.016, 1.024, 5])
   db.wake(65_000, true)
@@ -282,7 +285,7 @@ function shared(total: string | Resources = ALL, terms: Partial<FrameworkOptions
     const { offer, refusal } = propose(fixture.state, agent, f, 'f', agent.free)
     return `${refusal ? 'refused: ' : ''}${describeOffer(offer)}`
   }
-  return { bed: fixture, f, offer }
+  return { fixture, f, offer }
 }
 
 t.test('a role gets the larger of its share and its guarantee as non-revocable', async t => {
@@ -290,51 +293,51 @@ t.test('a role gets the larger of its share and its guarantee as non-revocable',
   t.equal(shared(ALL, {}).offer(), ALL, 'it takes no loans')
   t.equal(shared('cpus:3;gpus:3').offer(), 'cpus:1.5;gpus:1 + lent cpus:1.5;gpus:2')
   t.equal(shared(R(ALL).add(lent('mem:2'))).offer(), 'cpus:4;mem:800 + lent cpus:4;mem:2')
-  const { bed, offer } = shared()
-  bed.use('f', 'a', lent('cpus:2', 'cpus:1;mem:500'))
+  const { fixture, offer } = shared()
+  fixture.use('f', 'a', lent('cpus:2', 'cpus:1;mem:500'))
   t.equal(offer(), 'cpus:3 + lent cpus:2;mem:300', 'its loans do not count')
-  bed.quota('f', 'cpus:5')
+  fixture.quota('f', 'cpus:5')
   t.equal(offer(), 'cpus:4 + lent cpus:1;mem:300')
-  bed.use('g', 'a', 'cpus:1;mem:300')
+  fixture.use('g', 'a', 'cpus:1;mem:300')
   t.equal(offer(), 'cpus:4')
 
   const alone = shared()
-  alone.bed.state.shares.leave('g', 'g')
-  alone.bed.join('twin', {}, 'f')
-  alone.bed.use('twin', 'a', 'cpus:1')
-  alone.bed.agent('a').total = R('cpus:20')
+  alone.fixture.state.shares.leave('g', 'g')
+  alone.fixture.join('twin', {}, 'f')
+  alone.fixture.use('twin', 'a', 'cpus:1')
+  alone.fixture.agent('a').total = R('cpus:20')
   t.equal(alone.offer(), 'cpus:19', 'there is no other role')
 })
 
 t.test('a framework that declines a split offer may borrow all of it', async t => {
   const mixed = lent('cpus:4;mem:400', 'cpus:4;mem:400')
-  const { bed, f, offer } = shared()
-  bed.refuse('f', 'a', mixed)
+  const { fixture, f, offer } = shared()
+  fixture.refuse('f', 'a', mixed)
   t.equal(offer(), `lent ${ALL}`)
   f.lastTaskSize = Q('cpus:9')
   t.equal(offer(), `refused: ${describeOffer(mixed)}`, 'its task would not fit')
   f.lastTaskSize = Q('cpus:8')
-  bed.refuse('f', 'a', lent(ALL))
+  fixture.refuse('f', 'a', lent(ALL))
   t.equal(offer(), `refused: ${describeOffer(mixed)}`)
 
   const plain = shared(ALL, {})
-  plain.bed.refuse('f', 'a', ALL)
+  plain.fixture.refuse('f', 'a', ALL)
   t.equal(plain.offer(), `refused: ${ALL}`)
   const own = shared(R(ALL).add(lent('mem:2')))
-  own.bed.refuse('f', 'a', lent('cpus:4;mem:2', 'cpus:4;mem:800'))
+  own.fixture.refuse('f', 'a', lent('cpus:4;mem:2', 'cpus:4;mem:800'))
   t.equal(own.offer(), 'mem:800 + lent cpus:8;mem:2')
 })
 
 t.test('a role that has its share of one resource has no deficit', async t => {
-  const { bed } = shared()
-  bed.use('f', 'a', 'cpus:1;mem:399')
-  t.equal(shown(missingShare(bed.state, 'f')), 'cpus:3;mem:1')
-  bed.use('f', 'a', 'mem:1')
-  t.equal(missingShare(bed.state, 'f'), undefined)
+  const { fixture } = shared()
+  fixture.use('f', 'a', 'cpus:1;mem:399')
+  t.equal(shown(missingShare(fixture.state, 'f')), 'cpus:3;mem:1')
+  fixture.use('f', 'a', 'mem:1')
+  t.equal(missingShare(fixture.state, 'f'), undefined)
 })
 
 t.test('an agent being reclaimed for a role is lent to that role only', async t => {
-  const agent = shared().bed.agent('a')
+  const agent = shared().fixture.agent('a')
   const keptFor = () => [
     reclaimingRole(agent, 'f', lent('cpus:1')),
     reclaimingRole(agent, 'f', R('cpus:1')),
@@ -346,9 +349,9 @@ t.test('an agent being reclaimed for a role is lent to that role only', async t 
 })
 
 t.test('a single framework borrows nothing, however many roles it has', async t => {
-  const { bed, offer } = shared()
-  bed.state.frameworks.delete('g')
-  bed.state.shares.leave('g', 'g')
-  bed.state.shares.enter('g', 'f', true)
+  const { fixture, offer } = shared()
+  fixture.state.frameworks.delete('g')
+  fixture.state.shares.leave('g', 'g')
+  fixture.state.shares.enter('g', 'f', true)
   t.equal(offer(), ALL)
 })

@@ -43,11 +43,11 @@ function cluster({ losses = { a: [4, 1, 3, 2] }, need, terms, options }: Setting
     calls.wake()
     return next()
   }
-  return { bed: fixture, small, calls, next, at }
+  return { fixture, small, calls, next, at }
 }
 
 t.test('a reclaim names the task, its agent, and the role it is for', async t => {
-  const { bed, calls, small } = cluster({ need: 0.25 })
+  const { fixture, calls, small } = cluster({ need: 0.25 })
   const found = calls.next(new Set()).map(it => ({ ...it, resources: describeOffer(it.resources) }))
   t.strictSame(found, [
     {
@@ -59,7 +59,10 @@ t.test('a reclaim names the task, its agent, and the role it is for', async t =>
       forShare: { taskId: 'a1' },
     },
   ])
-  t.strictSame([bed.agent('a').reclaimingFor, bed.agent('own').reclaimingFor], ['small', undefined])
+  t.strictSame(
+    [fixture.agent('a').reclaimingFor, fixture.agent('own').reclaimingFor],
+    ['small', undefined],
+  )
   small.lastTaskSize = Q('')
   small.recordResponse(lent('', units(0.5)), false)
   t.notOk(small.mayPreempt, 'it has declined what came back for it')
@@ -69,9 +72,9 @@ t.test('a role reclaims room for four tasks, and four times its usage', async t 
   t.strictSame(cluster({ need: 0.25 }).next(), ['a1'])
   t.strictSame(cluster({ need: 0.5 }).next(), ['a1', 'a2'])
   t.strictSame(cluster({ need: 3 }).next(), ['a1', 'a2', 'a3', 'a4'])
-  const { bed, next } = cluster({ need: 0.25 })
-  bed.use('big', 'own', units(0.5), -1)
-  bed.use('small', 'own', units(0.5))
+  const { fixture, next } = cluster({ need: 0.25 })
+  fixture.use('big', 'own', units(0.5), -1)
+  fixture.use('small', 'own', units(0.5))
   t.strictSame(next(), ['a1', 'a2', 'a3'])
   const two = { a: [3, 4], b: [1, 2] }
   t.strictSame(cluster({ losses: two }).next(), ['b1', 'b2'], 'one agent if its tasks are unknown')
@@ -101,13 +104,21 @@ t.test(
       ['it wants larger offers', { terms: { minimum: new Map([['small', [Q('cpus:5')]]]) } }],
       ['its tasks are too large', { need: 5 }],
       ['it is not hungry', {}, ({ small }) => (small.mayPreempt = false)],
-      ['it has an offer', {}, ({ bed }) => bed.offer('small', 'own', units(0.1))],
-      ['it has its share of memory', {}, ({ bed }) => bed.use('small', 'own', 'mem:400')],
-      ['it has refused the agent', {}, ({ bed }) => bed.refuse('small', 'a', units(4))],
-      ['the agent is away', {}, ({ bed }) => (bed.agent('a').inactiveReason = 'away')],
-      ['the agent is for another role', {}, ({ bed }) => (bed.agent('a').reclaimingFor = 'x')],
-      ['agents are missing', {}, ({ bed }) => (bed.state.accounts.isIncomplete = true)],
-      ['all tasks end already', {}, ({ bed }) => bed.tasks.map(task => (task.isEnding = true))],
+      ['it has an offer', {}, ({ fixture }) => fixture.offer('small', 'own', units(0.1))],
+      ['it has its share of memory', {}, ({ fixture }) => fixture.use('small', 'own', 'mem:400')],
+      ['it has refused the agent', {}, ({ fixture }) => fixture.refuse('small', 'a', units(4))],
+      ['the agent is away', {}, ({ fixture }) => (fixture.agent('a').inactiveReason = 'away')],
+      [
+        'the agent is for another role',
+        {},
+        ({ fixture }) => (fixture.agent('a').reclaimingFor = 'x'),
+      ],
+      ['agents are missing', {}, ({ fixture }) => (fixture.state.accounts.isIncomplete = true)],
+      [
+        'all tasks end already',
+        {},
+        ({ fixture }) => fixture.tasks.map(task => (task.isEnding = true)),
+      ],
     ]
     for (const [why, setting, change] of cases) {
       const c = cluster(setting)
@@ -124,20 +135,20 @@ t.test('no task is preempted to free only memory for a framework that needs CPUs
     ['mem:1', ['t']],
     ['cpus:1;mem:1', []],
   ] as const) {
-    const { bed, small, next } = cluster({ losses: {} })
-    bed.addAgent('a', units(4))
-    bed.use('big', 'a', 'cpus:4;mem:200')
-    bed.borrow('big', 'a', 't', 1, lent('mem:200'))
+    const { fixture, small, next } = cluster({ losses: {} })
+    fixture.addAgent('a', units(4))
+    fixture.use('big', 'a', 'cpus:4;mem:200')
+    fixture.borrow('big', 'a', 't', 1, lent('mem:200'))
     small.recordTask(Q(task))
     t.strictSame(next(), called)
   }
 })
 
 t.test('free resources of the agent count in addition to reclaimed ones', async t => {
-  const { bed, next } = cluster({ losses: { a: [1, 2], b: [3, 4] }, need: 2 })
-  bed.end('a2')
-  bed.end('b4')
-  bed.refuse('small', 'b', units(2))
+  const { fixture, next } = cluster({ losses: { a: [1, 2], b: [3, 4] }, need: 2 })
+  fixture.end('a2')
+  fixture.end('b4')
+  fixture.refuse('small', 'b', units(2))
   t.strictSame(next(), ['a1'])
 })
 
@@ -147,12 +158,12 @@ t.test('after an unsuccessful search the next runs a second later, or on new dem
     [6_000, false, 4],
     [5_001, true, 4],
   ] as const) {
-    const { bed, small, calls, next } = cluster()
-    bed.nowMs = 5_000
+    const { fixture, small, calls, next } = cluster()
+    fixture.nowMs = 5_000
     small.mayPreempt = false
     next()
     small.mayPreempt = true
-    bed.nowMs = nowMs
+    fixture.nowMs = nowMs
     if (wakes) calls.wake()
     t.equal(next().length, count, `${nowMs}`)
   }
@@ -161,10 +172,10 @@ t.test('after an unsuccessful search the next runs a second later, or on new dem
 })
 
 t.test('a role waits ten seconds per pending reclaim, then reclaims other loans', async t => {
-  const { bed, at } = cluster({ losses: { a: [1], b: [2], c: [3], d: [4] }, need: 0.25 })
+  const { fixture, at } = cluster({ losses: { a: [1], b: [2], c: [3], d: [4] }, need: 0.25 })
   t.strictSame([1_000, 10_999, 11_000, 30_999, 31_000].map(at), [['a1'], [], ['b2'], [], ['c3']])
   t.strictSame(at(31_001), [])
-  for (const id of ['a', 'b', 'c']) bed.agent(id).inactiveReason = 'away'
+  for (const id of ['a', 'b', 'c']) fixture.agent(id).inactiveReason = 'away'
   t.strictSame(at(31_002), ['d4'], 'nothing comes from agents that are away')
 })
 
@@ -175,22 +186,22 @@ t.test('pending reclaims are not repeated, and count towards the share', async t
   t.strictSame(next(), ['b2', 'b3'], 'the next look follows at once')
 
   const third = cluster({ losses: { a: [1, 2], b: [3, 4], c: [5, 6] } })
-  third.bed.join('asleep', { suppressed: new Set(['asleep']) })
+  third.fixture.join('asleep', { suppressed: new Set(['asleep']) })
   t.strictSame([0, 10_000, 60_000].map(third.at), [['a1', 'a2'], ['b3', 'b4'], []])
 })
 
 t.test(
   'each waiting role is served once per search, regardless of reclaims for others',
   async t => {
-    const { bed, calls } = cluster({ losses: { a: [1], b: [2], c: [3], d: [4] }, need: 0.25 })
-    bed.join('twin', {}, 'small').lastTaskSize = Q(units(0.5))
-    bed.join('third').lastTaskSize = Q(units(0.25))
+    const { fixture, calls } = cluster({ losses: { a: [1], b: [2], c: [3], d: [4] }, need: 0.25 })
+    fixture.join('twin', {}, 'small').lastTaskSize = Q(units(0.5))
+    fixture.join('third').lastTaskSize = Q(units(0.25))
     const found = calls.next(new Set()).map(({ forRole, agentId }) => `${agentId} for ${forRole}`)
     t.strictSame(found, ['a for small', 'b for third'])
 
     const late = cluster({ losses: { a: [1], b: [2], c: [3], d: [4] }, need: 0.25 })
     late.next()
-    late.bed.join('third').lastTaskSize = Q(units(0.25))
+    late.fixture.join('third').lastTaskSize = Q(units(0.25))
     t.strictSame(late.next(), ['b2'])
   },
 )
@@ -198,11 +209,11 @@ t.test(
 t.test(
   'an agent stays assigned to the role until the last preempted task has terminated',
   async t => {
-    const { bed, calls, next } = cluster({ need: 0.5 })
-    const agent = bed.agent('a')
+    const { fixture, calls, next } = cluster({ need: 0.5 })
+    const agent = fixture.agent('a')
     const ended = (taskId: string) => {
       agent.reclaimedFor = undefined
-      bed.end(taskId)
+      fixture.end(taskId)
       calls.ended(agent)
       return [agent.reclaimedFor, agent.reclaimingFor]
     }
@@ -216,17 +227,17 @@ t.test(
 )
 
 t.test('an agent is offered again if its task terminated before it was killed', async t => {
-  const { bed, small, next } = cluster({ need: 0.25 })
-  const agent = bed.agent('a')
+  const { fixture, small, next } = cluster({ need: 0.25 })
+  const agent = fixture.agent('a')
   const look = () => {
-    bed.state.changed.clear()
+    fixture.state.changed.clear()
     next()
-    return [agent.reclaimingFor, bed.state.changed.has(agent)]
+    return [agent.reclaimingFor, fixture.state.changed.has(agent)]
   }
   next()
   small.mayPreempt = false
   t.strictSame(look(), ['small', false])
-  bed.end('a1')
+  fixture.end('a1')
   t.strictSame(look(), [undefined, true])
 })
 
@@ -234,27 +245,27 @@ t.test(
   'a search covers 64 agents with loans, and the next search continues with others',
   async t => {
     const losses = Object.fromEntries(Array.from({ length: 70 }, (_, i) => [`${i}-`, [100 - i]]))
-    const { bed, at } = cluster({ losses, need: 0.25 })
+    const { fixture, at } = cluster({ losses, need: 0.25 })
     t.strictSame(at(0), ['63-37'])
-    bed.end('0-100')
+    fixture.end('0-100')
     t.strictSame(at(10_000), ['69-31'])
-    t.notOk(bed.state.lenders.has(bed.agent('0-')), 'an agent without loans is forgotten')
+    t.notOk(fixture.state.lenders.has(fixture.agent('0-')), 'an agent without loans is forgotten')
   },
 )
 
 /** As `cluster`, with agent `b`, of which `holder` has an offer since the time 5 s. */
 function withOffer(offer = lent(units(1), units(1)), holder = 'big', setting: Setting = {}) {
   const c = cluster(setting)
-  c.bed.join('twin', BORROWS, 'small').mayPreempt = false
-  c.bed.addAgent('b', units(2))
-  c.bed.nowMs = 5_000
-  c.bed.offer(holder, 'b', offer)
+  c.fixture.join('twin', BORROWS, 'small').mayPreempt = false
+  c.fixture.addAgent('b', units(2))
+  c.fixture.nowMs = 5_000
+  c.fixture.offer(holder, 'b', offer)
   return c
 }
 
 t.test('an offered loan is reclaimed before any task, after a second', async t => {
-  const { bed, calls } = withOffer()
-  bed.nowMs = 6_000
+  const { fixture, calls } = withOffer()
+  fixture.nowMs = 6_000
   const found = calls.next(new Set()).map(it => ({ ...it, resources: describeOffer(it.resources) }))
   t.strictSame(found, [
     {
@@ -266,21 +277,21 @@ t.test('an offered loan is reclaimed before any task, after a second', async t =
       forShare: {},
     },
   ])
-  t.ok(bed.agent('b').holding(bed.seat('big'))?.isReclaimed)
-  t.notOk(bed.framework('big').mayPreempt, 'who does not answer takes nothing from others')
+  t.ok(fixture.agent('b').holding(fixture.seat('big'))?.isReclaimed)
+  t.notOk(fixture.framework('big').mayPreempt, 'who does not answer takes nothing from others')
 
   const first = (c: ReturnType<typeof cluster>, nowMs = 6_000) => c.at(nowMs)[0]
   t.equal(first(withOffer(), 5_999), 'a1')
   t.equal(first(withOffer(undefined, 'twin')), 'a1', 'its own role has the offer')
   t.equal(first(withOffer(undefined, 'big', { need: 3 })), 'a1', 'the offer is too small')
   const forGood = withOffer(lent('', units(1)))
-  forGood.bed.use('big', 'b', lent(units(1)))
+  forGood.fixture.use('big', 'b', lent(units(1)))
   t.equal(first(forGood), 'a1', 'the offer is no loan')
 })
 
 t.test('a framework with two roles does not preempt its own tasks', async t => {
-  const { bed, next } = cluster({ terms: { suppressed: new Set(['small']) } })
-  bed.state.shares.enter('small', 'big', true)
+  const { fixture, next } = cluster({ terms: { suppressed: new Set(['small']) } })
+  fixture.state.shares.enter('small', 'big', true)
   t.strictSame(next(), [])
 })
 
