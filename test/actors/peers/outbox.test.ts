@@ -124,7 +124,7 @@ t.test('a head is omitted only if the previous frame has the same one', async t 
 t.test('a message is a msgpack list with the shortest header', async t => {
   const limits = { maxMessageBytes: 1_000_000, maxQueuedBytes: 1_000_000 }
   for (const count of [1, 15, 16, 65_535, 65_536]) {
-    const frames = Array<Frame>(count).fill([FRAME.ping])
+    const frames = Array.from({ length: count }, (): Frame => [FRAME.ping])
     const outbox = new Outbox()
     for (const frame of frames) outbox.add(frame, limits)
     t.ok(Buffer.concat(outbox.take()).equals(encode(frames)), `${count} frames`)

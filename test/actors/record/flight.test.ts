@@ -205,7 +205,7 @@ t.test('when a failed actor ends the process, its last events are reported', asy
 
 t.test('a labelled promise is pending until it settles, and stays in the record', async t => {
   await withStage(t, async ({ world, runtime }) => {
-    const [first, second] = [deferred<void>(), deferred<void>()]
+    const [first, second] = [deferred(), deferred()]
     class Loader extends Actor {
       readonly serves = []
       protected override initialize(): void {

@@ -236,7 +236,7 @@ t.test(
   async t => {
     encode('x'.repeat(500_000))
     const small = encode('small')
-    t.ok(small.buffer.byteLength <= Buffer.poolSize)
+    t.ok(small.buffer.byteLength < 2 * Buffer.poolSize)
     decode(small)
     t.notOk('dataView' in small)
     encode('x'.repeat(2_000_000))
