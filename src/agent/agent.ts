@@ -5,7 +5,7 @@
 //   master ──kill_task────────────▶ tasks/kill-task.ts
 //   executors ──calls─────────────▶ tasks/executor-calls.ts
 //   executors ──updates───────────▶ tasks/status-updates.ts ──▶ status update manager ──▶ master, until acknowledged
-//   people ──HTTP─────────────────▶ api/
+//   clients ──HTTP────────────────▶ api/
 
 import { Actor } from '../actors/actor.ts'
 import { type Pid, pid } from '../actors/pid.ts'
@@ -72,7 +72,7 @@ import { goOn } from './tasks/recovery.ts'
 import { runTask, runTaskGroup } from './tasks/run-task.ts'
 import { forwardUpdate, updateAcknowledged } from './tasks/status-updates.ts'
 
-/** Shortest time between two log lines about updates for tasks that an executor does not have. An executor may send many. */
+/** Rate limit of warnings about updates for tasks that an executor does not have. */
 const COMPLAINT_MS = seconds(10)
 
 /** Parts of the agent that are made in its first turn, since they need the actor's context. */
@@ -216,7 +216,7 @@ export class Agent extends Actor {
     return executorExited(this.#a, gone)
   }
 
-  /** Shuts the agent down for good: unregisters it from the master and ends all its tasks. `AgentOptions.onShutdown` is called when that is done. */
+  /** Unregisters the agent and kills all its tasks, then calls `AgentOptions.onShutdown`. */
   unregister(reason: string): void {
     this.dispatch(() => leaveCluster(this.#a, reason))
   }

@@ -63,7 +63,7 @@ export interface AgentWorld {
   readonly listNetworks?: () => Promise<readonly string[]>
   /** Recreates those of the agent's own files that somebody has removed. Called before each launch. */
   readonly renew?: () => void
-  /** Whether the agent launches trial containers to find out if launches work (tasks/fitness.ts). */
+  /** Whether the agent launches test containers to find out if launches work (tasks/launch-health.ts). */
   readonly triesLaunches?: boolean
   /** Whether this process is exiting, so that all launches are refused. */
   readonly isExiting?: () => boolean
@@ -110,9 +110,11 @@ export interface AgentSetup extends AgentWorld {
   readonly defaultContainer?: ContainerInfo
   /** The enabled containerizers. Default: only mesos. */
   readonly containerizers?: ReadonlySet<ContainerizerName>
-  /** Path of the file with the agent's log, which people are shown as `/slave/log`. */
+  /** Path of the file with the agent's log, served as `/slave/log`. */
   readonly logFile?: string | undefined
-  /** Called when the agent was told to end, and has ended all that it ran: the process should exit now. */
+  /**
+   * Called after a shutdown request, when all tasks have terminated. The process should then exit.
+   */
   readonly onShutdown?: (reason: string) => void
 }
 
@@ -145,6 +147,6 @@ export interface AgentContext {
   readonly actor: Context
   /** Sends a message to the master. The message is dropped while the agent is not registered. */
   tellMaster<K extends CastNames<ToMaster>>(name: K, message: RequestOf<ToMaster[K]>): void
-  /** Logs a complaint about an executor's update, at most one in 10 seconds, however many there are. */
+  /** Rate-limits warnings about executors' updates to one in 10 seconds. */
   readonly complain: ReturnType<typeof rateLimited>
 }

@@ -50,12 +50,12 @@ export async function recoverAgent(
 ): Promise<Recovered | undefined> {
   const { processes, workDir } = agent
   const found = cleanup ? undefined : await recover({ disk, workDir, strict })
-  for (const error of found?.errors ?? []) log.error({ error }, 'a checkpoint is left out')
+  for (const error of found?.errors ?? []) log.error({ error }, 'skipping damaged checkpoint')
   if (!found) {
     await processes.recover?.([])
     if (!cleanup) return undefined
     await disk.remove(metaLatestLink(workDir))
-    log.info('what the agent before this one left has been ended')
+    log.info("killed the previous agent's containers")
     return undefined
   }
   const wasRestarted = found.bootId !== undefined && bootId !== undefined && bootId !== found.bootId
@@ -117,11 +117,11 @@ function checkCompatible(before: AgentInfo, agent: AgentSetup, policy: Policy): 
   if (changes.length === 0) return
   throw new UserError(
     'conflict',
-    `Agent ${before.id!.value} was started otherwise before: ${changes.join('; ')}.`,
+    `The configuration of agent ${before.id!.value} has changed: ${changes.join('; ')}.`,
     {
       hint:
-        'Start it as it was; or with --reconfiguration_policy=additive, if there is only more than before; or end its tasks with ' +
-        `--recover=cleanup, after which a new agent can start here (so it can when the link ${metaLatestLink(workDir)} is removed). ${NEW_ID_WARNING}`,
+        'Restore the previous flags; or use --reconfiguration_policy=additive if resources or attributes were only added; or kill its tasks with ' +
+        `--recover=cleanup, after which a new agent can start here (removing the link ${metaLatestLink(workDir)} has the same effect). ${NEW_ID_WARNING}`,
     },
   )
 }

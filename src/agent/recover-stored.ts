@@ -26,14 +26,14 @@ export async function recoverStored(
   } catch (error) {
     throw new UserError(
       'data_damaged',
-      `What is reserved on this agent cannot be read: ${path}: ${messageOf(error)}.`,
+      `Cannot read the agent's reservations and volumes: ${path}: ${messageOf(error)}.`,
       { hint: `Restore the file. ${givingUp(path)}`, cause: error },
     )
   }
 }
 
 const givingUp = (path: string): string =>
-  `To give up all reservations and volumes, remove ${path}; the data of the volumes stays on the disks until you delete it, but no task finds it any more.`
+  `To discard all reservations and volumes, remove ${path}; the volumes' data stays on disk until you delete it, but tasks can no longer use it.`
 
 export interface Room {
   readonly workDir: string
@@ -54,15 +54,15 @@ export function withRoom(
   const stored = Resources.of(list)
   const roomy = withReserved(resources, detected, stored)
   if (roomy !== resources) {
-    log.warn('the machine has less than what is reserved on it; offered as before')
+    log.warn('the host has fewer resources than are reserved; offering the previous amounts')
   }
   const { missing } = layOver(Resources.of(roomy), stored)
   if (missing.length === 0) return roomy
   throw new UserError(
     'conflict',
-    `More is reserved on this agent than it has: there is no room for ${describe(Resources.of(missing))} in ${describe(Resources.of(resources))}.`,
+    `The agent's reservations exceed its resources: ${describe(Resources.of(missing))} does not fit into ${describe(Resources.of(resources))}.`,
     {
-      hint: `Start it with --resources that have all of it, as before; then have it unreserved by the master, and start it with less (the disk of a volume is freed only by destroying the volume, which deletes its data). ${givingUp(storedResourcesPath(workDir))}`,
+      hint: `Start the agent with its previous --resources, unreserve through the master, then restart it with less (the disk of a volume is freed only by destroying the volume, which deletes its data). ${givingUp(storedResourcesPath(workDir))}`,
     },
   )
 }
@@ -82,7 +82,7 @@ export async function tidyVolumes(
       await volumes.remove(volume)
     } catch (error) {
       left.push(volume)
-      log.error({ error: messageOf(error) }, 'data of a destroyed volume could not be deleted')
+      log.error({ error: messageOf(error) }, 'failed to delete the data of a destroyed volume')
     }
   }
   for (const volume of volumesAmong(Resources.of(resources)).list()) {

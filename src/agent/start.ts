@@ -193,7 +193,7 @@ async function systemWorld(
     clock,
     log,
   })
-  // By now the runtime directory has all of the agent's own files (as opposed to those of containers), so `Upkeep` can record them.
+  // By now the runtime directory has all of the agent's own files (as opposed to those of containers), so `FileRestorer` can record them.
   const upkeep = new FileRestorer({
     directory: runtimeDir,
     isLasting: path => isLasting(path, token),

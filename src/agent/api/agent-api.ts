@@ -14,7 +14,7 @@ import { type Media, mediaOf, streamHeaders } from './media.ts'
 import { listContainers, refreshUsage } from './monitor.ts'
 import { type ProcessFacts, readingCall } from './reading-calls.ts'
 
-/** The calls that are answered with a stream. */
+/** Calls with a streaming response. */
 const STREAMED: readonly AgentCall['type'][] = [
   'LAUNCH_NESTED_CONTAINER_SESSION',
   'ATTACH_CONTAINER_OUTPUT',
@@ -150,7 +150,7 @@ export class AgentApi {
     return response.stream ? { ...response, headers: { 'content-type': TYPES[form] } } : response
   }
 
-  /** Answers when the images are gone. */
+  /** Responds after the images have been removed. */
   async #pruneImages(excluded: readonly Image[]): Promise<HttpResponse> {
     try {
       await this.#a.options.pruneImages?.(excluded)

@@ -1,11 +1,11 @@
-// The tasks that have ended, as a new master asks for them.
+// Completed tasks, which a newly elected master requests.
 
 import { encode } from '../../actors/wire/codec.ts'
 import type { FrameworkInfo } from '../../messages/framework.ts'
 import type { Task } from '../../messages/task.ts'
 import type { AgentState } from '../state/agent-state.ts'
 
-/** The master reads an answer of this size in a millisecond or two. */
+/** The master reads a response of this size in a millisecond or two. */
 const ANSWER_BYTES = 64 * 1024
 
 export interface CompletedTasks {

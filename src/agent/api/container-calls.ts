@@ -1,5 +1,4 @@
-// The calls about containers: they launch containers and programs in containers, wait for their end, kill and remove them, and connect
-// people to their input and output.
+// Container calls of the agent API: launch, wait, kill, remove, and attach to input and output.
 
 import { type HttpResponse, text } from '../../actors/http.ts'
 import { UserError } from '../../base/errors.ts'
@@ -117,7 +116,7 @@ export class ContainerCalls {
     return 'status' in started ? started : OK
   }
 
-  /** Starts a program and answers with its output. The program ends when the client goes away. */
+  /** Starts a program and streams its output. The program is killed when the client disconnects. */
   async session(launch: Launch, form: Form): Promise<HttpResponse> {
     const session = await this.openSession(launch)
     if ('status' in session) return session
@@ -135,9 +134,13 @@ export class ContainerCalls {
     const size = tty?.window_size ?? USUAL_WINDOW
     const others = Object.keys(container ?? {}).filter(key => key !== 'type' && key !== 'tty_info')
     if (others.length > 0) {
-      return text(400, `'container.${others[0]}': a session has what its parent has\n`)
+      return text(
+        400,
+        `'container.${others[0]}' is not supported for a session, which runs in its parent container\n`,
+      )
     }
-    if (!isWindow(size)) return text(400, `A terminal has 1 to ${MAX_WINDOW} rows and columns\n`)
+    if (!isWindow(size))
+      return text(400, `A terminal must have 1 to ${MAX_WINDOW} rows and columns\n`)
     const program = { ...commandLine(command), ...(tty && { terminal: size }) }
     const started = await this.#join(id, command, program)
     if ('status' in started) return started
@@ -168,7 +171,7 @@ export class ContainerCalls {
     const spec = { containerId, name: actor.random.uuid(), ...program, env, command }
     const begin = async () => {
       if (options.processes.join) return options.processes.join(spec)
-      throw new UserError('not_implemented', 'This agent runs nothing in containers.')
+      throw new UserError('not_implemented', 'This agent cannot run commands in containers.')
     }
     return this.#start(id, { host: containerId, begin })
   }
@@ -177,7 +180,7 @@ export class ContainerCalls {
     return executor ? environmentOf(this.#a, executor) : this.#standalone.environment
   }
 
-  /** The parent of a new container; or the answer that says why there can be no container of this name. */
+  /** The parent of a new container, or the error response. */
   #parentOf(id: ContainerID): FoundContainer | HttpResponse {
     const { parent: named } = id
     const parent = this.#find(named!)
@@ -190,7 +193,7 @@ export class ContainerCalls {
     arrival: Arrival<T>,
   ): Promise<T | HttpResponse> {
     const chain = chainOf(id)!
-    if (this.#guests.has(chain)) return text(400, `Container ${said(id)} is known already\n`)
+    if (this.#guests.has(chain)) return text(400, `Container ${said(id)} already exists\n`)
     try {
       return await this.#guests.start(chain, arrival)
     } catch (error) {
@@ -210,13 +213,13 @@ export class ContainerCalls {
     }
   }
 
-  /** Answers when the container has ended. `answer` makes the body from how it ended, as far as that is known. */
+  /** Responds when the container has terminated. `answer` builds the body. */
   wait(id: ContainerID, answer: (end: ContainerEnd) => string | Uint8Array): HttpResponse {
     const ended = this.#guests.wait(chainOf(id) ?? '')
     if (ended) return later(async () => answer(await ended))
     const found = findContainer(this.#a.state, id)
     if (!found) return notFound(id)
-    // How tasks and executors ended is told to their schedulers only.
+    // Only schedulers receive the exit status of tasks and executors.
     return later(async hasLeft => {
       while (!hasLeft() && this.#isLive(id, found)) await this.#pause()
       return answer({})
@@ -225,14 +228,14 @@ export class ContainerCalls {
 
   kill(id: ContainerID, signal = 9): HttpResponse {
     const name = SIGNALS[signal as keyof typeof SIGNALS]
-    if (name === undefined) return text(400, `Signal ${signal} cannot be sent; 9 and 15 can\n`)
+    if (name === undefined) return text(400, `Signal ${signal} is not supported; use 9 or 15\n`)
     if (this.#guests.kill(chainOf(id) ?? '', name)) return OK
     if (!findContainer(this.#a.state, id)) {
       return text(404, `Container '${said(id)}' cannot be found (or is already killed)`)
     }
     return text(
       400,
-      `Container ${said(id)} is ended by its scheduler, or by that of its executor\n`,
+      `Container ${said(id)} belongs to a task or executor; kill it through its scheduler\n`,
     )
   }
 
@@ -250,13 +253,13 @@ export class ContainerCalls {
     if (how === 'failed') {
       return text(
         500,
-        `The sandbox of container ${said(id)} is still there; the agent's log says why\n`,
+        `Failed to remove the sandbox of container ${said(id)}; see the agent's log\n`,
       )
     }
     return how === 'removed' ? OK : notFound(id)
   }
 
-  /** Answers with the container's output from now on. */
+  /** Streams the container's output from now on. */
   attachOutput(id: ContainerID, form: Form): HttpResponse {
     const session = this.#sessions.get(chainOf(id) ?? '')?.follow()
     if (session) {
@@ -265,7 +268,10 @@ export class ContainerCalls {
     }
     const found = this.#find(id)
     if (!found && this.#guests.isLive(chainOf(id) ?? '')) {
-      return text(400, `The output of container ${said(id)} goes to where it was launched from\n`)
+      return text(
+        400,
+        `Cannot attach to the output of container ${said(id)}: it goes to the launching session or to files\n`,
+      )
     }
     if (!found) return notFound(id)
     const { clock } = this.#a.actor
@@ -297,7 +303,7 @@ export class ContainerCalls {
           if ('refusal' in call) return call.refusal
           const { attach_container_input: attach } = call
           if ((attach.type === 'CONTAINER_ID') === (input !== undefined)) {
-            return text(400, 'Expecting one container id, in front of all that it is sent\n')
+            return text(400, 'Expecting exactly one container id, as the first record\n')
           }
           if (attach.type === 'PROCESS_IO') await give(attach.process_io, input!)
           else {
@@ -308,7 +314,7 @@ export class ContainerCalls {
         }
         if (!isLive()) return OK
       }
-      return decoder.isWithin ? text(400, 'The last record is not whole\n') : OK
+      return decoder.isWithin ? text(400, 'The last record is incomplete\n') : OK
     } catch (error) {
       if (error instanceof UserError) return text(400, `${error.message}\n`)
       throw error
@@ -325,7 +331,7 @@ export class ContainerCalls {
     if (!found) return notFound(id)
     const input = found.info?.tty_info && this.#a.options.processes.input?.(found.containerId)
     if (!input) {
-      return text(400, `Container ${said(id)} has no terminal: nothing can be sent to it\n`)
+      return text(400, `Container ${said(id)} has no terminal, so it accepts no input\n`)
     }
     const { clock } = this.#a.actor
     return { input: ofTerminal(input, clock), isLive: () => this.#isLive(id, found) }
@@ -357,7 +363,10 @@ async function* untilGone(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uin
   }
 }
 
-/** A response whose head is sent at once. `make` makes the body, and can ask whether the client has left. */
+/**
+ * A response whose headers are sent immediately. `make` builds the body, and can check whether the
+ * client has disconnected.
+ */
 function later(make: (hasLeft: () => boolean) => Promise<string | Uint8Array>): HttpResponse {
   let hasLeft = false
   const body = (async function* (): AsyncGenerator<string | Uint8Array> {
@@ -375,14 +384,16 @@ function later(make: (hasLeft: () => boolean) => Promise<string | Uint8Array>): 
 }
 
 function whyNoCommand({ value, arguments: args, user, uris, environment }: CommandInfo) {
-  if ((value ?? '') === '') return 'there is nothing to run'
-  if ([value, ...(args ?? [])].some(each => each?.includes('\0'))) return 'a NUL is in its command'
-  if (user !== undefined) return "'command.user': it runs as the user of its parent"
-  if ((uris ?? []).length > 0) return "'command.uris': nothing is fetched for it"
+  if ((value ?? '') === '') return 'its command is empty'
+  if ([value, ...(args ?? [])].some(each => each?.includes('\0')))
+    return 'its command contains a NUL character'
+  if (user !== undefined)
+    return "'command.user' is not supported: it runs as the user of its parent"
+  if ((uris ?? []).length > 0) return "'command.uris' is not supported"
   for (const { name, type, value: of } of environment?.variables ?? []) {
-    if (type === 'SECRET') return `'${name}': secrets are only for tasks`
-    if (name === '' || /[=\0]/.test(name)) return `'${name}' is no name of a variable`
-    if (of?.includes('\0')) return `a NUL is in the variable '${name}'`
+    if (type === 'SECRET') return `the variable '${name}' is a secret; only tasks support secrets`
+    if (name === '' || /[=\0]/.test(name)) return `'${name}' is not a valid variable name`
+    if (of?.includes('\0')) return `the variable '${name}' contains a NUL character`
   }
   return undefined
 }

@@ -15,7 +15,7 @@ const ID = new RegExp(`^[\\w-]{1,${MAX_ID}}$`)
 /** Stands for the framework of a container that belongs to none. Its command runs under the account that it names, or the agent's. */
 export const NO_FRAMEWORK: FrameworkInfo = { name: '', user: '' }
 
-/** Why no container can have this name; undefined if one can. */
+/** Validates a container id. Returns an error message, or undefined. */
 export function whyNoName(id: ContainerID): string | undefined {
   let at = ''
   for (let part: ContainerID | undefined = id; part; part = part.parent) {

@@ -40,7 +40,8 @@ export async function executorApi(a: AgentContext, request: HttpRequest): Promis
   if (typeof executor === 'string') return text(400, executor)
   const stranger = whyStranger(a, request, executor)
   if (stranger) return stranger
-  if (executor.kind !== 'custom') return text(403, 'The agent runs this executor itself')
+  if (executor.kind !== 'custom')
+    return text(403, 'This executor is built in and cannot connect over HTTP')
   if (call.type === 'SUBSCRIBE') {
     const form = responseFormat(request)
     if (typeof form !== 'string') return form
@@ -73,7 +74,7 @@ function stream(
   return { status: 200, headers: { 'content-type': TYPES[form] }, stream: connection.body }
 }
 
-/** The answer to SUBSCRIBE. Many a firewall forgets a connection without any traffic, so there are heartbeats. */
+/** The response to SUBSCRIBE. Heartbeats keep firewalls from dropping the idle connection. */
 class StreamConnection implements ExecutorConnection {
   readonly body: BodyStream
   readonly #actor: Context
@@ -109,7 +110,10 @@ class StreamConnection implements ExecutorConnection {
   }
 }
 
-/** Lets the work go on after the client has its answer. If the work fails, the actor fails, as in any of its turns. */
+/**
+ * Continues the work after the response has been sent. If the work fails, the actor fails, as in
+ * any of its turns.
+ */
 function follow(a: AgentContext, work: Promise<void> | void): void {
   if (work) a.actor.dispatch(() => work)
 }
@@ -125,7 +129,7 @@ function whyStranger(
   const name = { frameworkId: framework.id, executorId: id, containerId }
   const found = token === undefined ? 'unknown' : tokens.check(token, name, actor.clock.wall())
   if (found === 'valid') return undefined
-  if (found === 'other') return text(403, 'The token is that of another executor')
+  if (found === 'other') return text(403, 'The token belongs to another executor')
   const refused = text(
     401,
     'An executor has to send the token of its environment: Authorization: Bearer $MESOS_EXECUTOR_AUTHENTICATION_TOKEN',

@@ -1,5 +1,6 @@
-// Shows files of this machine to people, such as the sandboxes of tasks. Each attached directory is shown under the name by which it was
-// attached. A symbolic link that leads out of it is not followed: tasks make the links in their sandboxes.
+// Serves files of this host, such as the sandboxes of tasks. Each attached directory appears under
+// its attached name. A symbolic link that leads out of it is not followed, because tasks create the
+// links in their sandboxes.
 
 import { Actor } from '../../actors/actor.ts'
 import { type HttpRequest, type HttpResponse, json, text } from '../../actors/http.ts'
@@ -73,12 +74,12 @@ export class FilesActor extends Actor implements FileAttachments {
   }
 
   protected override initialize(): void {
-    this.route('/browse', 'Lists a directory: ?path=/virtual/path', r => this.#httpBrowse(r))
-    this.route('/read', 'Reads a part of a file: ?path=&offset=&length=&encoding=', r =>
+    this.route('/browse', 'List a directory: ?path=/virtual/path', r => this.#httpBrowse(r))
+    this.route('/read', 'Read part of a file: ?path=&offset=&length=&encoding=', r =>
       this.#httpRead(r),
     )
-    this.route('/download', 'The whole file: ?path=', r => this.#httpDownload(r))
-    this.route('/debug', 'What is attached, by virtual path', () =>
+    this.route('/download', 'Download a file: ?path=', r => this.#httpDownload(r))
+    this.route('/debug', 'List the attached files by virtual path', () =>
       json(Object.fromEntries(this.#attached)),
     )
   }
@@ -101,7 +102,7 @@ export class FilesActor extends Actor implements FileAttachments {
             ? this.#within(found.top, `${found.path}/${name}`)
             : this.#locate(attached, '', '')
           )
-            // A file that is gone meanwhile, or may not be looked at, is left out.
+            // Files that were removed meanwhile, or are inaccessible, are omitted.
             .catch(() => undefined)
           return typeof entry === 'object' && fileInfo(`${base}/${name}`, entry.status)
         }),
@@ -136,7 +137,7 @@ export class FilesActor extends Actor implements FileAttachments {
 
   /** The file behind a virtual path. */
   async #find(path: string): Promise<Found | Failure> {
-    // No file has such a name, and the system's error would not say so in words for people.
+    // The system's error for such a path would be unclear.
     if (path.includes('\0')) return failure('BAD_REQUEST', 'A path cannot contain a NUL byte.\n')
     const name = tidy(path)
     const attached = this.#attachedAbove(name)
@@ -183,7 +184,7 @@ export class FilesActor extends Actor implements FileAttachments {
     return undefined
   }
 
-  /** Waits for the disk, and turns its errors into answers. */
+  /** Awaits a file operation and converts its errors to responses. */
   async #guarded<T>(work: Promise<T>): Promise<{ ok: true; value: T } | Failure> {
     try {
       return { ok: true, value: await this.resume(work) }
@@ -191,7 +192,7 @@ export class FilesActor extends Actor implements FileAttachments {
       const { code } = error as NodeJS.ErrnoException
       if (code === 'EACCES' || code === 'EPERM') return failure('FORBIDDEN', '')
       if (code === 'ENOENT' || code === 'ENOTDIR') return NO_FILE
-      this.log.warn({ error }, 'a file could not be read')
+      this.log.warn({ error }, 'failed to read file')
       // The system's message has the path on this machine, which clients need not know.
       return failure('BAD_REQUEST', `Failed to read the file: ${code ?? 'unknown error'}.\n`)
     }
@@ -226,7 +227,7 @@ export class FilesActor extends Actor implements FileAttachments {
     if (status.sizeBytes > MAX_DOWNLOAD_BYTES) {
       return text(
         413,
-        `The file has ${status.sizeBytes} bytes; more than ${MAX_DOWNLOAD_BYTES} are not sent at once. Read it in parts with /files/read.\n`,
+        `The file has ${status.sizeBytes} bytes; the download limit is ${MAX_DOWNLOAD_BYTES}. Read it in parts with /files/read.\n`,
       )
     }
     const bytes = await this.#guarded(this.#files.read(found.path, 0, status.sizeBytes))

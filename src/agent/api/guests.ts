@@ -1,8 +1,9 @@
-// Guests: what people and executors start by calls of the API. A guest is a session (a program with somebody who reads its output
-// from the start), a program that writes into a directory of its own, or a container.
+// Processes that operators and executors launch through the agent API: exec sessions, programs that
+// write to a directory of their own, and nested or standalone containers.
 //
-// A guest inside of a container ends with that container and with the agent; a session ends with its connection, too. How guests
-// ended is remembered for a while. Names are those of container-names.ts.
+// A nested process terminates with its parent container and with the agent; a session also
+// terminates with its connection. Exit statuses are retained for a while. Names are those of
+// container-names.ts.
 
 import { BoundedRing } from '../../base/bounded-ring.ts'
 import { UserError } from '../../base/errors.ts'
@@ -17,36 +18,38 @@ import type {
 import { exitedWith } from '../machine/processes/wait-status.ts'
 import type { FoundContainer } from './container-names.ts'
 
-/** Limits for concurrent guests inside of containers: in total, and per container. Each guest is a few processes. */
+/** Limits for concurrent nested processes: in total, and per container. */
 const MAX_GUESTS = 256
 export const MAX_GUESTS_OF_ONE = 64
-/** How many ended guests are remembered. */
+/** Number of exit statuses that are retained. */
 const MAX_ENDED = 1_000
 /** The exit status of a program that never ran; other tools that start programs in containers use the same. */
 const NEVER_RAN = 125
 
 const NOBODY: Input = { write: async () => {}, end() {}, resize: async () => {}, close() {} }
 
-/** A guest that is to be started. */
 export interface Arrival<T extends LaunchedProcess> {
-  /** The container that the guest is inside of. Absent: the guest is a standalone container. */
+  /** The parent container. Absent for a standalone container. */
   readonly host?: string
   readonly begin: () => Promise<T>
-  /** Present if the guest is a container of its own. */
+  /** Present if the process gets a container of its own. */
   readonly own?: OwnContainer
 }
 
 export interface OwnContainer extends FoundContainer {
-  /** Gives up a launch that is going on. */
+  /** Cancels a launch in progress. */
   readonly abandon: () => void
-  /** Called when the end of the container is not remembered any more. `isRemoved`: its files are to go, too. */
+  /**
+   * Called when the exit status is no longer retained. `isRemoved`: also remove the container's
+   * files.
+   */
   readonly forgotten: (isRemoved: boolean) => void
 }
 
 interface Guest {
   readonly host: string | undefined
   readonly own: OwnContainer | undefined
-  /** Absent while the guest is being started. */
+  /** Absent during the launch. */
   process: (LaunchedProcess & Partial<Pick<JoinedProcess, 'input'>>) | undefined
   /** The signal of a requested kill. The request may arrive before the process has started. */
   killed: KillSignal | undefined
@@ -72,7 +75,10 @@ export class Guests {
     return this.#living.has(name) || this.#endOf(name) !== undefined
   }
 
-  /** Starts a guest under a name that `has` does not know. Rejects with a `UserError` if that fails; then the name is free again. */
+  /**
+   * Starts a process under a name that `has` does not know. Rejects with a `UserError` if that
+   * fails; then the name is free again.
+   */
   async start<T extends LaunchedProcess>(name: string, arrival: Arrival<T>): Promise<T> {
     const { host, own, begin } = arrival
     const inAll = [...this.#living.values()].filter(guest => guest.host !== undefined)
@@ -81,7 +87,7 @@ export class Guests {
       own?.forgotten(true)
       throw new UserError(
         'unavailable',
-        `There are too many such programs already: ${inOne.length} in this container, ${inAll.length} on this agent.`,
+        `Too many nested containers and sessions: ${inOne.length} in this container, ${inAll.length} on this agent.`,
       )
     }
     const starting = begin()
@@ -106,7 +112,7 @@ export class Guests {
     return process
   }
 
-  /** Resolves with how the guest ended, when it has. Undefined for a name that is not known. Rejects if the guest never ran. */
+  /** Resolves with the exit status. Undefined for an unknown name. Rejects if the launch failed. */
   wait(name: string): Promise<ContainerEnd> | undefined {
     const living = this.#living.get(name)
     if (living) return living.ended
@@ -114,7 +120,7 @@ export class Guests {
     return end && Promise.resolve(end.end)
   }
 
-  /** False if no guest of that name runs. */
+  /** False if no process of that name runs. */
   kill(name: string, signal: KillSignal): boolean {
     const guest = this.#living.get(name)
     if (!guest) return false
@@ -136,18 +142,21 @@ export class Guests {
     return this.#living.has(name)
   }
 
-  /** The guest of that name, if it runs and is a container of its own. */
+  /** The running container of that name. */
   container(name: string): OwnContainer | undefined {
     const { own, process } = this.#living.get(name) ?? {}
     return process && own
   }
 
-  /** All guests that are containers of their own: the name, the container and its first process. */
+  /** Yields the name, the container and its first process. */
   *containers(): IterableIterator<[string, OwnContainer, number | undefined]> {
     for (const [name, { own, process }] of this.#living) if (own) yield [name, own, process?.pid]
   }
 
-  /** Forgets how the guest of that name ended, and the guests that were inside of it. `isRemoved`: their files are to go, too. */
+  /**
+   * Drops the exit status of that name and of its nested processes. `isRemoved`: also remove their
+   * files.
+   */
   forget(name: string, isRemoved: boolean): void {
     const isMeant = (end: Ended): boolean => `${end.name}.`.startsWith(`${name}.`)
     for (const end of this.#ended) if (isMeant(end)) end.own?.forgotten(isRemoved)

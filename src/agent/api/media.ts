@@ -1,4 +1,5 @@
-// Content negotiation for the agent's API. A call and its answer are each: one message, or a stream of them, in JSON or in protobuf.
+// Content negotiation for the agent's API. A call and its response are each one message or a stream
+// of messages, in JSON or protobuf.
 
 import { type HttpRequest, type HttpResponse, text } from '../../actors/http.ts'
 import { accepts, type Form, formOf, TYPES } from '../../messages/v1/exchange.ts'
@@ -15,7 +16,7 @@ export interface Media {
   readonly wantsStream: boolean
 }
 
-/** Reads the headers of a request; returns the answer that refuses them, in Mesos' words. */
+/** Parses the request's headers, or returns Mesos' error response. */
 export function mediaOf({ headers, pieces }: HttpRequest): Media | HttpResponse {
   const type = headers['content-type']
   if (type === undefined) return text(400, "Expecting 'Content-Type' to be present")

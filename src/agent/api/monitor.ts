@@ -23,8 +23,9 @@ interface Used {
 }
 
 /**
- * Answers with the statistics of all executors that run. `nowMs`: the time that goes into the answer. The answer is put together from
- * cached bytes: making a string of half a megabyte each second would keep V8's collector busier than all else.
+ * The statistics of all running executors, with the timestamp `nowMs`. The response is assembled
+ * from cached bytes: building a string of half a megabyte each second would dominate garbage
+ * collection.
  */
 export function statisticsResponse(
   state: AgentState,
@@ -110,7 +111,10 @@ export interface ListOptions {
   readonly others: Iterable<Listed>
 }
 
-/** The answer to GET_CONTAINERS. Containers of a task group's tasks are nested in their executor's. */
+/**
+ * The response to GET_CONTAINERS. Containers of a task group's tasks are nested in their
+ * executor's.
+ */
 export function listContainers(
   state: AgentState,
   processes: Processes,

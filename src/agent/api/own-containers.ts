@@ -1,7 +1,7 @@
 // Nested containers that are more than a program in their parent: they have an image, volumes, namespaces or limits of their own, as
 // the tasks of a group have. They run inside of their parent, and what they use counts as the parent's.
 //
-// People read the sandbox of such a container as `containers/<id>` in its parent's sandbox. On disk it lies beside the executor's
+// Clients read the sandbox of such a container as `containers/<id>` in its parent's sandbox. On disk it lies beside the executor's
 // sandbox: inside of that, the parent's account could put links in the way, and the agent that writes there may be root.
 
 import { messageOf, UserError } from '../../base/errors.ts'
@@ -34,7 +34,7 @@ export function wantsOwn({ container, resources = [], limits }: Launch): boolean
   return container !== undefined || resources.length > 0 || limits !== undefined
 }
 
-/** Why this agent refuses the launch, for the same reasons as a task's; undefined if it can be tried. */
+/** Validates the launch like a task's. Returns an error message, or undefined. */
 export function whyNoOwn(
   { options: agent }: AgentContext,
   launch: Launch,
@@ -56,7 +56,7 @@ export function makeOwn(
   const name = actor.random.uuid()
   const containerId = `${host}${JOINED}${name}`
   const runs = executor?.directory.slice(0, executor.directory.lastIndexOf('/'))
-  // Inside of a standalone container the sandbox is named after the standalone container: people remove both by that name.
+  // Inside of a standalone container the sandbox is named after the standalone container: clients remove both by that name.
   const sandbox = runs === undefined ? `${shownIn}${JOINED}${name}` : `${runs}/${containerId}`
   const names = [sandbox, `${shownIn}/containers/${value}`]
   for (const each of names) attachments.attach(sandbox, each)
@@ -147,38 +147,39 @@ export function taskOf(
 
 /** API callers get no offers, so they own no persistent volumes. */
 export const NO_VOLUMES =
-  "'resources': persistent volumes and disks are for the tasks of frameworks; a container sees a volume in its parent's sandbox by a SANDBOX_PATH volume of type PARENT"
+  "'resources': only tasks can have persistent volumes and disks; to use a volume of the parent, add a SANDBOX_PATH volume of type PARENT"
 
-/** Why a container inside of this parent cannot have what a task could have; undefined if it asks for nothing of that kind. */
+/** Checks the restrictions of nested containers. Returns an error message, or undefined. */
 function whyNotInside(
   { container, resources = [], limits }: Launch,
   { info }: FoundContainer,
   isolation: Isolation,
 ): string | undefined {
-  if (info?.type === 'DOCKER') return 'its parent is run by Docker, which nests no containers'
+  if (info?.type === 'DOCKER') return 'Docker containers do not support nested containers'
   const invalid = validateResources([...resources])
   if (invalid !== undefined) return `'resources': ${invalid}`
   if (resources.some(({ disk }) => disk)) return NO_VOLUMES
   const other = resources.find(({ name }) => !BOUNDED.includes(name))
-  if (other) return `'resources': of ${other.name} it has what its parent has`
-  if (limits && resources.length === 0) return "'limits' are above 'resources', and there are none"
+  if (other)
+    return `'resources': ${other.name} cannot be set; a nested container shares its parent's`
+  if (limits && resources.length === 0) return "'limits' requires 'resources'"
   const { type, network_infos: networks = [], hostname, linux_info: linux } = container ?? {}
-  if (type === 'DOCKER') return "'container.type': only MESOS containers are nested"
+  if (type === 'DOCKER') return "'container.type' must be MESOS for a nested container"
   if (networks.length > 0 || hostname !== undefined) {
-    return "'container.network_infos' and 'hostname': it is in its parent's network"
+    return "'container.network_infos' and 'hostname' are not supported: a nested container uses its parent's network"
   }
   if (linux?.share_cgroups === false && resources.length === 0) {
-    return "'share_cgroups' is false, and 'resources' do not say what it may have"
+    return "'share_cgroups': false requires 'resources'"
   }
   if (linux?.share_cgroups && resources.length > 0) {
-    return "'share_cgroups' is true, and with 'resources' it is held to less than its parent"
+    return "'share_cgroups': true cannot be combined with 'resources'"
   }
   // The container would share the namespaces of the agent, which are not its parent's.
   const isShared =
     (linux?.share_pid_namespace === true && isolation.has('namespaces/pid')) ||
     (linux?.ipc_mode === 'SHARE_PARENT' && isolation.has('namespaces/ipc'))
   if (isShared) {
-    return "'linux_info': what is to share its parent's namespaces is launched without 'container'"
+    return "'linux_info': to share the parent's namespaces, launch without 'container'"
   }
   return undefined
 }

@@ -1,4 +1,4 @@
-// The calls that change nothing of what runs here: they are about the agent's state, files, metrics and log level.
+// Calls about the agent's state, files, metrics and log level. They do not affect containers.
 
 import { type HttpRequest, type HttpResponse, methodNotAllowed, text } from '../../actors/http.ts'
 import type { LogLevel } from '../../actors/routes/log-level.ts'
@@ -45,8 +45,7 @@ export type ReadingCall = Extract<
   }
 >
 
-/** The answer to calls about storage that plugins provide. */
-const NO_PROVIDERS = 'This agent has no resource providers: all that it offers is its own'
+const NO_PROVIDERS = 'This agent does not support resource providers'
 
 const PROVIDER_CALLS = /"type"\s*:\s*"(SUBSCRIBE|UPDATE_\w+)"/
 

@@ -17,26 +17,26 @@ export function addRoutes(a: AgentContext, facts: ProcessFacts, containers: Cont
   const { actor, log, options, state } = a
   const { clock } = actor
   const flags = { flags: options.printableFlags }
-  actor.route('/state', "The agent's resources, frameworks, executors and tasks", async () => {
+  actor.route('/state', "Show the agent's resources, frameworks, executors and tasks", async () => {
     await operationsDone(a)
     return stateResponse(a)
   })
-  actor.route('/health', '200 while the agent answers', () => ({ status: 200 }), 'open')
-  actor.route('/flags', 'The flags the agent was started with', () => json(flags))
-  actor.route('/monitor/statistics', 'What each container uses', async () => {
+  actor.route('/health', 'Return 200 while the agent is healthy', () => ({ status: 200 }), 'open')
+  actor.route('/flags', "Show the agent's flags", () => json(flags))
+  actor.route('/monitor/statistics', 'Show the resource usage of each container', async () => {
     await refreshUsage(a)
     return statisticsResponse(state, options.processes, clock.wall())
   })
   actor.route(
     '/containers',
-    'Containers of executors: ?container_id= for one of them',
+    'List the containers of executors; ?container_id= selects one',
     async request => {
       await refreshUsage(a)
       const only = request.query.get('container_id')
       return containersResponse(state, options.processes, { nowMs: clock.wall(), only })
     },
   )
-  actor.route('/version', 'The version of the program', () => json(VERSION_INFO), 'open')
+  actor.route('/version', 'Show the version', () => json(VERSION_INFO), 'open')
   // Executors prove by tokens which one they are, and the handler checks that.
   actor.route(
     '/api/v1/executor',
@@ -46,11 +46,11 @@ export function addRoutes(a: AgentContext, facts: ProcessFacts, containers: Cont
   )
   actor.route(
     '/api/v1/resource_provider',
-    'There are no resource providers here',
+    'Resource providers are not supported',
     providerApi,
     'readwrite',
   )
-  actor.route('/containerizer/debug', 'Containers that are being launched', () =>
+  actor.route('/containerizer/debug', 'List pending container launches', () =>
     json({ pending: pendingLaunches(state) }),
   )
   if (options.volumeData) addVolumeRoutes(a, options.volumeData)
@@ -62,9 +62,9 @@ export function addRoutes(a: AgentContext, facts: ProcessFacts, containers: Cont
       try {
         return await api.handle(request)
       } catch (error) {
-        // A bug in one call is no reason to end all that runs here.
-        log.error({ error, path: request.path }, 'a call failed')
-        return { status: 500, body: 'The request failed inside the server; its log says why.\n' }
+        // A bug in one call must not crash the agent.
+        log.error({ error, path: request.path }, 'API call failed')
+        return { status: 500, body: "Internal server error; see the agent's log.\n" }
       }
     },
     'readwrite',

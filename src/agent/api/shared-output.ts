@@ -2,7 +2,7 @@
 
 import type { Output, Outputs } from '../containers/spec/program-io.ts'
 
-/** An onlooker that leaves more than this unread is disconnected: the session does not wait for it. */
+/** An attached client with more unread output is disconnected: the session does not wait for it. */
 const MAX_UNREAD_BYTES = 1024 * 1024
 
 /** Iterating this object reads the program's output. Only that reader can make the program wait. */

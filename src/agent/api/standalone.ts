@@ -37,7 +37,8 @@ export function standaloneContainer(
     ...known,
     containerId,
     cwd: sandboxOf(agent, launch.container_id.value),
-    // A container that asks for no cpus has the weight of one processor, as processes have that are in no control group.
+    // A container that requests no cpus has the weight of one CPU, like a process outside of any
+    // cgroup.
     resources: { ...resources, cpus: resources.cpus || 1 },
     limits: {
       ...(resources.cpus === 0 && { cpus: Number.POSITIVE_INFINITY }),
@@ -66,7 +67,7 @@ export class StandaloneContainers {
     return { PATH: this.#a.options.environment['PATH'] ?? FALLBACK_PATH }
   }
 
-  /** Why this agent refuses the launch, for the same reasons as a task's; undefined if it can be tried. */
+  /** Validates the launch like a task's. Returns an error message, or undefined. */
   whyNot(launch: Launch): string | undefined {
     const { options: agent } = this.#a
     const why = whyNotAlone(launch)
@@ -189,7 +190,7 @@ export class StandaloneContainers {
 
 function whyNotAlone({ container, resources = [], limits }: Launch): string | undefined {
   if (container?.type === 'DOCKER') {
-    return "'container.type': without a parent only MESOS containers are launched; Docker has a command for its own"
+    return "'container.type' must be MESOS for a standalone container; use 'docker run' for Docker containers"
   }
   const invalid = validateResources(resources) ?? validateLimits(limits, Resources.of(resources))
   if (invalid !== undefined) return invalid
@@ -202,5 +203,5 @@ function whyNotAlone({ container, resources = [], limits }: Launch): string | un
     return "'share_cgroups' cannot be true, since there is no parent to share them with"
   }
   const other = resources.find(({ name }) => !RESOURCES.includes(name))
-  return other && `'resources': nothing here gives a container ${other.name}`
+  return other && `'resources': ${other.name} is not supported for standalone containers`
 }

@@ -1,4 +1,5 @@
-// The answers to GET_STATE, GET_TASKS and similar calls. They hold whole messages; `/state` is a shorter form of them.
+// The responses to GET_STATE, GET_TASKS and similar calls. They hold complete messages; `/state` is
+// a shorter form.
 
 import { withoutSecrets, withoutCommandSecrets } from '../../messages/redacted.ts'
 import type { ExecutorInfo, Task } from '../../messages/task.ts'

@@ -84,7 +84,7 @@ function runningExecutorJson(executor: AgentExecutor): Json {
     ]),
     tasks: [...executor.tasks.values()].map(taskJson),
     queued_tasks: [...executor.queued.values()].map(queuedTaskJson),
-    // For people, a task whose end is not acknowledged yet is over as well.
+    // A terminated task is listed as completed even before the acknowledgement.
     completed_tasks: [...executor.completed, ...executor.terminated.values()].map(taskJson),
   }
 }

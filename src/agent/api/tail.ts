@@ -9,7 +9,7 @@ const SOON_MS = 10
 const LATE_MS = 200
 
 export interface TailOptions {
-  /** Asks the actor `files`, which answers in base64. */
+  /** Reads through the actor `files`, in base64. */
   readonly read: (path: string, offset: number) => Promise<ReadResponse>
   readonly files: readonly { readonly stream: Output['stream']; readonly path: string }[]
   /** Whether the container runs, so that there may be more. */
@@ -64,7 +64,7 @@ export class Tail implements Outputs {
     const answer = await this.#o.read(place.path, place.offset)
     if (!answer.ok) return undefined
     if ((answer.total ?? place.offset) < place.offset) {
-      // The file was cut off, or is another file: begin at its start.
+      // The file was truncated or rotated: restart at its beginning.
       place.offset = 0
       return undefined
     }

@@ -32,7 +32,7 @@ export function taskCommand(
 
 const shown = (command: CommandInfo | undefined) => command && shownCommand(command)
 
-/** Names that people give to secrets which they pass as plain values. */
+/** Typical names of secrets that are passed as plain values. */
 const SECRET = /pass|secret|token|credential|private|api_?key|access_?key|auth/i
 
 export function shownCommand(command: CommandInfo): ShownCommand {

@@ -1,5 +1,5 @@
-// Terminals that operators open through the master. The master asks for each piece of output, so nothing piles up anywhere: a shell whose
-// operator does not read has to wait.
+// Terminals that operators open through the master. The master requests each chunk of output, so
+// nothing is buffered: a shell blocks if its operator does not read.
 
 import { bodyText } from '../../actors/http.ts'
 import type { Timer } from '../../actors/clock.ts'
@@ -28,7 +28,7 @@ const LAST_OF_MISSING = 127
 
 /**
  * The script that starts the shell, bash if there is one. A terminal shows UTF-8, which some programs only write if the environment says
- * so. Tasks have no HOME, but people's shell settings rely on HOME.
+ * so. Tasks have no HOME, but shell profiles rely on HOME.
  */
 const SHELL = `[ -n "$LC_ALL$LC_CTYPE$LANG" ] || export LANG=C.UTF-8
 [ -n "$HOME" ] || HOME="$(while IFS=: read -r _ _ user _ _ home _; do
@@ -71,11 +71,11 @@ export class Terminals {
     from: Pid,
   ): Promise<ResponseOf<Entries['open']>> {
     const { actor, log, options } = this.#a
-    if (!isMaster(this.#a, from)) return { refusal: 'Only the master of this agent may ask.' }
+    if (!isMaster(this.#a, from)) return { refusal: "Only the agent's master may open a terminal." }
     if (by === undefined && options.printableFlags['authenticate_http_readwrite'] === 'true') {
       return {
         refusal:
-          'This agent wants to know who opens a terminal, and its master does not ask. Start the masters with --authenticate_http_readwrite, too.',
+          'This agent requires an authenticated user for terminals, but its master does not authenticate. Start the masters with --authenticate_http_readwrite.',
       }
     }
     const name = actor.random.uuid()
@@ -87,9 +87,9 @@ export class Terminals {
         container: { type: 'MESOS', tty_info: { window_size: size } },
       })
     } catch (error) {
-      // A bug here is no reason to end all that this agent runs.
-      log.error({ error }, 'no terminal could be opened')
-      return { refusal: 'The agent failed to open it; its log says why.' }
+      // A bug here must not crash the agent.
+      log.error({ error }, 'failed to open terminal')
+      return { refusal: "Failed to open the terminal; see the agent's log." }
     }
     if ('status' in session) return { refusal: bodyText(session).trim() }
     const pieces = session.output[Symbol.asyncIterator]()

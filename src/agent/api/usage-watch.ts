@@ -1,4 +1,5 @@
-// Reads each task's resource use periodically, and when the master asks. The readings of the last hour are kept here; nothing is sent unasked.
+// Samples each task's resource usage periodically and on the master's request, and retains the last
+// hour.
 
 import { seconds } from '../../base/duration.ts'
 import type { TaskHistory, TaskUsage } from '../../messages/usage.ts'
@@ -12,7 +13,7 @@ import { refreshUsage } from './monitor.ts'
 const SAMPLE_MS = seconds(10)
 /** A pause is at least this many times as long as the reading took: a machine with very many processes is read less often. */
 const REST = 100
-/** All requests within this time get the same answer. */
+/** Time for which a reading is cached. */
 const FRESH_MS = 1_000
 /** How long the agent reads without serving anything else. */
 const SLICE_MS = 5

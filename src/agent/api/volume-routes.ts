@@ -34,7 +34,7 @@ export function addVolumeRoutes(a: AgentContext, data: VolumeData): void {
   let measuring: Promise<VolumeUsage> | undefined
   actor.route(
     '/volumes',
-    'Lists persistent volumes with the bytes that they use',
+    'List persistent volumes with their disk usage',
     only('GET', async () => {
       measuring ??= measure(a, data).finally(() => (measuring = undefined))
       return json(await actor.resume(measuring))
@@ -43,13 +43,13 @@ export function addVolumeRoutes(a: AgentContext, data: VolumeData): void {
   // A backup reads all files as root. As a POST it needs the credentials of a request that writes.
   actor.route(
     '/volumes/backup',
-    'Streams a persistent volume as tar: POST to ?id=&role=, with live=true if it is in use',
+    'Stream a persistent volume as tar: POST to ?id=&role=, with live=true if it is in use',
     only('POST', async request => backup(a, data, request)),
     'readwrite',
   )
   actor.route(
     '/volumes/restore',
-    `Fills an empty, unused persistent volume: POST ${TAR} to ?id=&role=`,
+    `Restore into an empty, unused persistent volume: POST ${TAR} to ?id=&role=`,
     only('POST', request => restore(a, data, request)),
     'readwrite',
   )
@@ -84,7 +84,7 @@ function requestedVolume(a: AgentContext, data: VolumeData, { query }: HttpReque
     throw new UserError('invalid_request', `Several roles have a volume '${id}'; add 'role'.`)
   }
   if (data.uses.isLocked(volume.path)) {
-    throw new UserError('conflict', `The volume '${id}' is being filled; retry later.`)
+    throw new UserError('conflict', `The volume '${id}' is being restored; retry later.`)
   }
   data.find(volume)
   return volume

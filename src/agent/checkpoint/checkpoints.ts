@@ -48,7 +48,7 @@ import {
   TASK_UPDATES,
 } from '../machine/disk/meta-paths.ts'
 
-/** The pause before a full disk is tried again. An update waits in memory until it is written, and is not sent before. */
+/** Retry interval on a full disk. An update is not sent before it is written. */
 const RETRY_MS = 1_000
 const COMPLAINT_MS = seconds(30)
 /** Shortest time between two checks that the agent's own record still exists. */
@@ -137,7 +137,7 @@ export class Checkpoints implements StatusUpdateStore {
       if (clock.now() - this.#lookedAtMs < POLL_MS) return
       this.#lookedAtMs = clock.now()
       if (this.#isForgotten || (await disk.readLink(metaLatestLink(workDir))) !== undefined) return
-      log.warn({ work_dir: workDir }, 'somebody has removed checkpoints of this agent; made again')
+      log.warn({ work_dir: workDir }, "the agent's checkpoint was removed; writing it again")
     }
     await this.agent(this.#info)
   }
@@ -278,7 +278,7 @@ export class Checkpoints implements StatusUpdateStore {
     } catch (error) {
       // The command has ended meanwhile, and its directory is gone.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return
-      this.#o.log.warn({ error: messageOf(error) }, 'a kill could not be written down')
+      this.#o.log.warn({ error: messageOf(error) }, 'failed to checkpoint kill')
     }
   }
 
@@ -375,7 +375,7 @@ export class Checkpoints implements StatusUpdateStore {
         this.#complain(repeats =>
           log.error(
             { path, error: messageOf(error), ...repeats },
-            'an update cannot be written down, and is not sent before it is; tried again',
+            'failed to checkpoint status update; retrying before it is sent',
           ),
         )
         await new Promise<void>(resolve => void clock.delay(RETRY_MS, resolve))
@@ -387,7 +387,7 @@ export class Checkpoints implements StatusUpdateStore {
     try {
       await this.#o.disk.remove(path)
     } catch (error) {
-      this.#o.log.warn({ path, error: messageOf(error) }, 'a checkpoint could not be removed')
+      this.#o.log.warn({ path, error: messageOf(error) }, 'failed to remove checkpoint')
     }
   }
 }

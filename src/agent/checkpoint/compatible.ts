@@ -1,5 +1,5 @@
-// Whether an agent that is started with other flags may go on as the earlier agent (`--reconfiguration_policy`). The master, and tasks that
-// run, rely on the AgentInfo of that agent.
+// Whether an agent that restarts with other flags may keep its identity
+// (`--reconfiguration_policy`). The master and running tasks rely on its AgentInfo.
 
 import type { AgentInfo } from '../../messages/agent.ts'
 import type { Attribute } from '../../messages/values.ts'
@@ -11,7 +11,7 @@ export type Policy = (typeof POLICIES)[number]
 
 const IP = /^\d+(\.\d+){3}$/
 
-/** The changes that the policy does not allow, in words. */
+/** Describes the changes that the policy does not allow. */
 export function whyIncompatible(before: AgentInfo, now: AgentInfo, policy: Policy): string[] {
   const changes: string[] = []
   // An agent without a hostname uses its IP address instead. That may change at any time, so it is not compared.

@@ -1,4 +1,4 @@
-// The records that checkpoints hold, one a line.
+// Schemas of checkpoint records, one per line.
 
 import * as v from 'valibot'
 import { Launch } from '../../messages/agent-api.ts'

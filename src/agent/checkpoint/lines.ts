@@ -1,4 +1,4 @@
-// The form of checkpoints: lines of JSON, each prefixed with its CRC-32. People can read them with cat, and the checksums show what a crash
+// The form of checkpoints: lines of JSON, each prefixed with its CRC-32. They are readable with cat, and the checksums show what a crash
 // or a disk left half written.
 //
 //   8c736521 {"name":"sleep", …}
@@ -38,14 +38,15 @@ export function fromLines(text: string): Lines {
 /** Reads a text of one line. */
 export function fromOneLine(text: string): unknown {
   const { values, isTorn } = fromLines(text)
-  if (values.length !== 1 || isTorn) throw new Error(`it has ${values.length} whole lines, not one`)
+  if (values.length !== 1 || isTorn)
+    throw new Error(`expected one complete line, found ${values.length}`)
   return values[0]
 }
 
 function fromLine(line: string, number: number): unknown {
   const [, sum, json = ''] = LINE.exec(line) ?? []
-  if (sum === undefined) throw new Error(`line ${number} is no checksum and JSON`)
-  if (sum !== sumOf(json)) throw new Error(`line ${number} does not have the checksum it names`)
+  if (sum === undefined) throw new Error(`line ${number} is not a checksum followed by JSON`)
+  if (sum !== sumOf(json)) throw new Error(`line ${number} has a checksum mismatch`)
   return JSON.parse(json) as unknown
 }
 

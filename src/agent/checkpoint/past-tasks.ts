@@ -1,5 +1,5 @@
-// Tasks that have ended, for people to look at after the agent was started again. Nothing else needs these records: they are dropped if the
-// disk is full or too slow.
+// History of completed tasks, for display after an agent restart. Nothing else needs these records:
+// they are dropped if the disk is full or too slow.
 
 import * as v from 'valibot'
 import type { Clock } from '../../actors/clock.ts'
@@ -74,7 +74,7 @@ export class PastTasks {
       this.#part = undefined
       this.#complain(repeats => {
         const fields = { error: messageOf(error), ...repeats }
-        this.#o.log.warn(fields, 'tasks that have ended could not be written down')
+        this.#o.log.warn(fields, 'failed to store completed tasks')
       })
     } finally {
       this.#isWriting = false

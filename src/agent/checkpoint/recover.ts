@@ -116,17 +116,17 @@ class Recovery {
     const id = await disk.readLink(latest)
     if (id === undefined) return undefined
     const path = agentInfoPath(workDir, id)
-    const hint = `Restore the file; or, to start as a new agent whose old tasks are ended and reported lost, remove the link ${latest}. ${NEW_ID_WARNING}`
+    const hint = `Restore the file; or, to start as a new agent whose old tasks are killed and reported lost, remove the link ${latest}. ${NEW_ID_WARNING}`
     let info: AgentInfoType
     try {
       const text = await disk.read(path)
-      if (text === undefined) throw new Error('there is no such file')
+      if (text === undefined) throw new Error('no such file')
       info = checked(AgentInfo, fromOneLine(text))
-      if (info.id?.value !== id) throw new Error(`it is that of agent ${info.id?.value}`)
+      if (info.id?.value !== id) throw new Error(`it belongs to agent ${info.id?.value}`)
     } catch (error) {
       throw new UserError(
         'data_damaged',
-        `Who this agent is cannot be read: ${path}: ${messageOf(error)}.`,
+        `Cannot read the agent's identity: ${path}: ${messageOf(error)}.`,
         {
           hint,
           cause: error,
@@ -179,7 +179,7 @@ class Recovery {
     return { ...record, containerId, tasks, kill }
   }
 
-  /** A directory with a damaged file is kept for people to look at. */
+  /** A directory with a damaged file is kept for inspection. */
   #abandon(directory: string): undefined {
     if (!this.#errors.some(error => error.startsWith(`${directory}/`))) {
       this.#abandoned.push(directory)
@@ -219,8 +219,8 @@ class Recovery {
   #damaged(path: string, error: unknown): void {
     const what = `${path}: ${messageOf(error)}`
     if (this.#o.strict) {
-      throw new UserError('data_damaged', `A checkpoint of this agent cannot be read: ${what}.`, {
-        hint: 'Restore the file, or start once with --strict=false: then what belongs to it is ended and reported lost, and all else is kept.',
+      throw new UserError('data_damaged', `Cannot read a checkpoint: ${what}.`, {
+        hint: 'Restore the file, or start once with --strict=false, which kills the affected tasks, reports them lost and recovers all others.',
         cause: error,
       })
     }

@@ -328,7 +328,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     const { pid } = this.#process!
     if (signal === 'SIGKILL') {
       const fields = { task_id: this.#task?.task_id.value, pid }
-      this.log.info(fields, 'the grace period is over; killing the task for good')
+      this.log.info(fields, 'grace period expired; sending SIGKILL')
     }
     this.options.processes.killTree(pid, signal)
   }

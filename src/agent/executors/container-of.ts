@@ -8,7 +8,7 @@ import { otherUser, type UserSwitching } from '../containers/spec/run-as.ts'
 
 type Demands = Pick<TaskInfo, 'resources' | 'limits'>
 
-/** The settings of an agent that decide how its containers are made. */
+/** Agent settings that apply to all containers. */
 export interface Housing extends UserSwitching {
   readonly workDir: string
 }

@@ -4,7 +4,7 @@
 //   agent ──LAUNCH_GROUP, KILL, ACKNOWLEDGED──▶ default executor ──LAUNCH, KILL, ACKNOWLEDGED──▶ command executors
 //   agent ◀──────────────UPDATE─────────────── default executor ◀────────────UPDATE───────────── command executors
 //
-// A group lives and dies together: when one of its tasks fails or is killed, the others are killed. A task that finishes leaves the others
+// When one of a group's tasks fails or is killed, the others are killed. A task that finishes leaves the others
 // alone. The executor ends when the agent confirms the last update of its last task.
 
 import type { Pid } from '../../actors/pid.ts'
@@ -63,7 +63,7 @@ interface Child {
   pid: Pid | undefined
   /** The last request to kill the task. It may come before the command executor is there. */
   kill: { readonly policy: KillPolicy | undefined } | undefined
-  /** The uuid of the task's last update. When that is acknowledged, the task is cleared away. */
+  /** The uuid of the task's last update. When that is acknowledged, the task is removed. */
   lastUuid: string | undefined
 }
 
@@ -120,7 +120,7 @@ export class DefaultExecutor extends BuiltInExecutor<DefaultExecutorOptions> {
       try {
         await this.resume(this.#makeSandbox(child.container))
       } catch (error) {
-        const why = `the sandbox could not be made: ${messageOf(error)}`
+        const why = `failed to create the sandbox: ${messageOf(error)}`
         this.#ended(
           child,
           'TASK_FAILED',

@@ -8,21 +8,21 @@ const SOCKET_PATH_BYTES = 108
 export const executorApiFlags = {
   authenticate_http_executors: flag.boolean({
     group: 'Executors',
-    help: 'Serve executors that connect over HTTP only if they send the token of their environment. So it is in a cluster with a secret, in any case.',
+    help: 'Require executors that connect over HTTP to send the token from their environment. Always enabled with a cluster secret.',
   }),
   jwt_secret_key: flag.file({
     aliases: ['executor_secret_key'],
     group: 'Executors',
-    help: 'File with the key for the tokens of executors, which are JSON Web Tokens by HS256 then.',
+    help: 'File with the key that signs executor tokens (JSON Web Tokens, HS256).',
     example: '/etc/mesos/jwt-key',
   }),
   http_executor_domain_sockets: flag.boolean({
     group: 'Executors',
-    help: 'Serve executors at a Unix socket, too. They find its path in MESOS_DOMAIN_SOCKET.',
+    help: 'Also serve executors on a Unix socket, whose path they find in MESOS_DOMAIN_SOCKET.',
   }),
   domain_socket_location: flag.path({
     group: 'Executors',
-    help: `Path of that socket, of less than ${SOCKET_PATH_BYTES} bytes.`,
+    help: `Path of the executor socket; less than ${SOCKET_PATH_BYTES} bytes.`,
     defaultText: 'agent.sock in --runtime_dir',
     example: '/run/mesos/agent.sock',
     validate: whyNoSocketPath,
@@ -37,18 +37,16 @@ interface Given {
   readonly domain_socket_location: string | undefined
 }
 
-/** One sentence for each mistake in how the flags of the executor API are combined. */
+/** Error messages for invalid combinations of these flags. */
 export function executorApiErrors(flags: Given): readonly string[] {
   const { jwt_secret_key: key, cluster_secret: secret } = flags
   const errors: string[] = []
   if (flags.authenticate_http_executors && key === undefined && secret === undefined) {
-    errors.push(
-      "Flag '--authenticate_http_executors' needs a key for their tokens: give a file with one as '--jwt_secret_key'.",
-    )
+    errors.push("Flag '--authenticate_http_executors' requires '--jwt_secret_key'.")
   }
   if (key !== undefined && secret !== undefined) {
     errors.push(
-      "Flag '--jwt_secret_key' is for clusters without a secret: '--cluster_secret' makes the tokens of executors already.",
+      "Flag '--jwt_secret_key' cannot be combined with '--cluster_secret', from which executor tokens are derived.",
     )
   }
   if (flags.domain_socket_location !== undefined && !flags.http_executor_domain_sockets) {
@@ -62,5 +60,5 @@ export function whyNoSocketPath(path: string): string | undefined {
   const bytes = Buffer.byteLength(path)
   return bytes < SOCKET_PATH_BYTES
     ? undefined
-    : `it has ${bytes} bytes, and a socket's path has less than ${SOCKET_PATH_BYTES}`
+    : `it has ${bytes} bytes; a socket path must have less than ${SOCKET_PATH_BYTES}`
 }

@@ -3,7 +3,7 @@
 //
 //   age allowed = gc_delay × max(0, 1 − headroom − used part of the disk)
 //
-// The disk is looked at every `--disk_watch_interval`. The collector learns of a sandbox only when its executor has ended and all updates
+// Disk usage is checked every `--disk_watch_interval`. The collector learns of a sandbox only when its executor has ended and all updates
 // are acknowledged.
 
 import type { Clock, Timer } from '../../actors/clock.ts'
@@ -59,7 +59,7 @@ export class SandboxGc {
         if (!isInUse(path)) this.#garbage.set(path, now - Math.max(0, ageMs))
       }
     } catch (error) {
-      log.warn({ error: messageOf(error) }, 'old sandboxes could not be looked for')
+      log.warn({ error: messageOf(error) }, 'failed to list old sandboxes')
     }
     this.#watch()
   }
@@ -96,7 +96,7 @@ export class SandboxGc {
     metrics.gauge(
       'slave/executor_directory_max_allowed_age_secs',
       () => this.#allowedMs / 1000,
-      'How old the sandbox of an ended executor may become at present.',
+      'Current maximum age of the sandbox of a terminated executor.',
     )
   }
 
@@ -110,7 +110,7 @@ export class SandboxGc {
     try {
       this.#allowedMs = allowedAgeMs(this.#o, await disk.used())
     } catch (error) {
-      log.warn({ error: messageOf(error) }, 'how full the disk is could not be found out')
+      log.warn({ error: messageOf(error) }, 'failed to read disk usage')
     }
     const now = clock.now()
     const old = [...this.#garbage]
@@ -127,11 +127,11 @@ export class SandboxGc {
     try {
       await disk.remove(path)
       this.#removed++
-      log.info({ path }, 'an old directory is removed')
+      log.info({ path }, 'removed old directory')
       return true
     } catch (error) {
       this.#failed++
-      log.warn({ path, error: messageOf(error) }, 'an old directory could not be removed')
+      log.warn({ path, error: messageOf(error) }, 'failed to remove old directory')
       return false
     }
   }

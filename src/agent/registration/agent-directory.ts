@@ -16,7 +16,7 @@ export async function makeAgentDirectory({ log, options, state }: AgentContext):
   const failed =
     (what: string) =>
     (error: unknown): void =>
-      log.error({ error: messageOf(error) }, `${what} in ${workDir} could not be made`)
+      log.error({ error: messageOf(error) }, `failed to create ${what} in ${workDir}`)
   const made = files
     .makeDirectory(agentDir(workDir, id), DIRECTORY_MODE)
     .then(() => files.linkLatest(latestAgentLink(workDir), id))

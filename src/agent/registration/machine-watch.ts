@@ -1,4 +1,4 @@
-// Checks periodically whether the machine's processors, memory or disk have changed, and tells the master.
+// Checks periodically whether the host's CPUs, memory or disk have changed, and reregisters if so.
 
 import { minutes } from '../../base/duration.ts'
 import { messageOf } from '../../base/errors.ts'
@@ -30,14 +30,14 @@ export function watchMachine(a: AgentContext): void {
       if (last?.equals(now)) said = follow(a, list, said)
       last = now
     } catch (error) {
-      log.warn({ error: messageOf(error) }, 'what the machine has could not be found out')
+      log.warn({ error: messageOf(error) }, 'failed to detect host resources')
     }
     actor.delay(POLL_MS, look)
   }
   actor.delay(POLL_MS, look)
 }
 
-/** Returns why the agent offers more than the machine has, or an empty string. `said`: the reason that was returned last time. */
+/** Returns why the agent offers more than the machine has, or an empty string. `lastReason`: the reason that was returned last time. */
 function follow(a: AgentContext, now: readonly Resource[], said: string): string {
   const { log, options, state } = a
   const { detected = [] } = options
@@ -55,8 +55,8 @@ function follow(a: AgentContext, now: readonly Resource[], said: string): string
     if (state.info.id) {
       options.checkpoints
         .agent(state.info)
-        .catch(error => log.warn({ error: messageOf(error) }, 'slave.info could not be written'))
-      registerAnew(a, 'the agent has other resources')
+        .catch(error => log.warn({ error: messageOf(error) }, 'failed to write slave.info'))
+      registerAnew(a, "the agent's resources have changed")
     }
   }
   return why

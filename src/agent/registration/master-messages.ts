@@ -35,7 +35,7 @@ export async function registered(
     // Two of this agent's requests were both granted. The master will find the agent of the second id dead.
     return log.warn(
       { agent_id: agent_id.value, ours: id.value },
-      'registered once more, under another id; ignored',
+      'ignoring second registration with another id',
     )
   }
   if (id && !state.master.isRegistered) return
@@ -62,18 +62,19 @@ export async function reregistered(
   if (id !== agent_id.value) {
     return log.warn(
       { agent_id: agent_id.value, ours: id },
-      'reregistered under another id; ignored',
+      'ignoring reregistration with another id',
     )
   }
   // The answer is to an earlier agent process, so the master has that process' tasks. The next request of this process corrects that.
   if (process !== undefined && process !== state.master.process) {
-    return log.info({ master: from }, 'an answer to an earlier process of the agent; ignored')
+    return log.info({ master: from }, 'ignoring response to a previous agent process')
   }
-  if (!state.master.isRegistered) log.info({ agent_id: id, master: from }, 'back with the master')
+  if (!state.master.isRegistered)
+    log.info({ agent_id: id, master: from }, 'reregistered with the master')
   registrationSucceeded(a, connection, registration)
   updates.resumeSending()
   tellStatuses(a)
-  // Report unfitness now, or the agent would be offered until the next ping.
+  // Report failing launches now, or the agent would be offered until the next ping.
   if (state.fitness.why !== undefined) tellFitness(a)
   reportExits(a)
   const reconciled = reconciliations.map(each => reconcileTasks(a, each))
@@ -111,12 +112,12 @@ export function fromMaster(
   const { ending, info } = a.state
   if (!isMaster(a, from)) return ignoreStranger(a, what, from)
   if (ending === undefined && info.id) return act()
-  const why = ending === undefined ? 'the agent is not registered' : 'the agent ends'
-  a.log.info({ message: what }, `ignored: ${why}`)
+  const why = ending === undefined ? 'the agent is not registered' : 'the agent is shutting down'
+  a.log.info({ message: what }, `ignoring message: ${why}`)
 }
 
 function ignoreStranger({ log }: AgentContext, what: string, from: Pid): void {
-  log.warn({ from, message: what }, 'ignored: it is not the master')
+  log.warn({ from, message: what }, 'ignoring message: the sender is not the master')
 }
 
 /** The agent leaves the cluster by itself: it unregisters and shuts down. */
@@ -126,11 +127,11 @@ export function leaveCluster(a: AgentContext, reason: string): void {
   endAgent(a, reason)
 }
 
-/** Ends all that runs here, and then the agent. */
+/** Kills all tasks, then stops the agent. */
 function endAgent(a: AgentContext, reason: string): void {
   const { log, options, state } = a
   if (state.ending !== undefined) return
-  log.warn({ reason }, 'told to shut down; ending all that runs here')
+  log.warn({ reason }, 'shutting down; killing all tasks')
   state.ending = reason
   stopRegistration(a)
   void options.checkpoints.forgetAgent()

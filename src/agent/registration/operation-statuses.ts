@@ -1,4 +1,4 @@
-// Tells the master what became of each operation, again and again until the master has acknowledged it.
+// Sends the status of each operation to the master, with retries until it is acknowledged.
 
 import type { AgentContext } from '../context.ts'
 import { uuidToBase64 } from '../../base/base64.ts'
@@ -85,6 +85,6 @@ export async function statusAcknowledged(
     await a.actor.resume(saveStored(a))
   } catch (error) {
     // The next agent sends the status once more.
-    a.log.warn({ error: messageOf(error) }, 'an acknowledgement could not be written down')
+    a.log.warn({ error: messageOf(error) }, 'failed to checkpoint acknowledgement')
   }
 }

@@ -2,9 +2,9 @@
 //
 //   apply_operation ─▶ waits for the operations before it
 //                   ─▶ directories of new volumes are made
-//                   ─▶ the result is written down: from now on a later agent has it, too
+//                   ─▶ the result is checkpointed: from now on a later agent has it, too
 //                   ─▶ the data of destroyed volumes is deleted
-//                   ─▶ operation-statuses.ts tells the master
+//                   ─▶ operation-statuses.ts reports to the master
 //
 // A task that uses reservations or volumes waits for the operations that arrived before it (tasks/stored-resources.ts).
 
@@ -34,9 +34,9 @@ export async function applyOperation(a: AgentContext, message: ApplyOperation): 
   await actor.resume(before)
   const fields = { operation: uuid, type: operation.type }
   const why = await perform(a, message)
-  if (why === undefined) log.info(fields, 'an operation on resources is done')
+  if (why === undefined) log.info(fields, 'resource operation finished')
   else {
-    log.warn({ ...fields, why }, 'an operation on resources failed')
+    log.warn({ ...fields, why }, 'resource operation failed')
     stored.arrived.delete(uuid)
     stored.operations.set(uuid, recordOf(a, message, { state: 'OPERATION_FAILED', message: why }))
   }
@@ -55,7 +55,7 @@ async function perform(a: AgentContext, message: ApplyOperation): Promise<string
     .list()
     .map(whyNoVolume)
     .find(why => why !== undefined)
-  if (invalid !== undefined) return `The agent cannot keep the volume: ${invalid}`
+  if (invalid !== undefined) return `Invalid volume: ${invalid}`
   const had = volumesByPath(stored.resources, options.workDir)
   const has = volumesByPath(resources, options.workDir)
   const made = [...has].filter(([path]) => !had.has(path)).map(([, volume]) => volume)
@@ -64,7 +64,7 @@ async function perform(a: AgentContext, message: ApplyOperation): Promise<string
   const inUse = gone.find(([path]) => used.has(path))
   if (inUse) return `The volume '${inUse[1].disk!.persistence!.id}' is used by a task`
   const locked = gone.find(([path]) => options.volumeData?.uses.isLocked(path))
-  if (locked) return `The volume '${locked[1].disk!.persistence!.id}' is being filled`
+  if (locked) return `The volume '${locked[1].disk!.persistence!.id}' is being restored`
   const operation = recordOf(a, message, { state: 'OPERATION_FINISHED' })
   try {
     // A new volume must not contain the data of a destroyed one.
@@ -85,7 +85,7 @@ async function perform(a: AgentContext, message: ApplyOperation): Promise<string
   if (gone.length > 0) {
     await deleteData(a).catch((error: unknown) => {
       // The volume is gone for good. The next agent tries again, and so does an operation that makes a volume at that path.
-      a.log.error({ error: messageOf(error) }, 'data of a destroyed volume could not be deleted')
+      a.log.error({ error: messageOf(error) }, 'failed to delete the data of a destroyed volume')
     })
   }
   return undefined

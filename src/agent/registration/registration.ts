@@ -1,5 +1,5 @@
-// How an agent finds its master and stays with it: the agent asks until it is answered, answers pings, and starts over when the
-// master falls silent, goes away, or says that it does not know the agent.
+// Registration with the master: the agent retries until it gets a response, responds to pings, and
+// reregisters when pings stop, the connection is lost, or the master no longer knows it.
 
 import { type Address, addressOf, idOf, type Pid } from '../../actors/pid.ts'
 import { AskError, type Ref } from '../../actors/protocol.ts'
@@ -53,7 +53,7 @@ export function appointMaster(a: AgentContext, pid: Pid): Promise<void> | void {
   master.isFound = true
   master.alias = undefined
   master.attempts = 0
-  if (master.isRegistered) return loseMaster(a, 'another master leads')
+  if (master.isRegistered) return loseMaster(a, 'the leading master has changed')
   master.retry?.cancel()
   return beginRegistration(a)
 }
@@ -73,7 +73,7 @@ export function acceptsMaster(a: AgentContext, from: Pid): boolean {
   if (!mayBeMaster(a, from)) return false
   const { master } = a.state
   const as = master.pid && addressOf(master.pid)
-  a.log.info({ master: from, as }, 'the master calls itself otherwise')
+  a.log.info({ master: from, as }, 'the master advertises a different address')
   master.alias = from
   return true
 }
@@ -115,7 +115,7 @@ export function masterPinged(
   awaitPing(a)
   if (answer !== undefined) master.lastAnswer = answer
   if (!connected && master.isRegistered) {
-    return loseMaster(a, 'the master does not count this agent as registered')
+    return loseMaster(a, 'the master considers this agent disconnected')
   }
   if (answer === undefined || master.isRegistered || ending !== undefined) return
   master.retry?.cancel()
@@ -227,8 +227,8 @@ function complain({ actor, log, state: { master } }: AgentContext): void {
   if (error === 'no answer' && nowMs - master.firstAttemptAtMs < TIMEOUT_MS) return
   if (nowMs - master.lastComplaintAtMs < COMPLAINT_MS) return
   master.lastComplaintAtMs = nowMs
-  if (trouble !== undefined) return log.warn({ attempts }, `${trouble}; still trying`)
-  log.warn({ master: address, attempts, error }, `master ${address} does not answer; still trying`)
+  if (trouble !== undefined) return log.warn({ attempts }, `${trouble}; retrying`)
+  log.warn({ master: address, attempts, error }, `master ${address} does not respond; retrying`)
 }
 
 /** The master pings regularly. A longer silence means that the master lost the agent, or the agent the master. */

@@ -1,5 +1,5 @@
 // All that an agent knows: its master, frameworks, their executors, and the tasks on them. Only the agent's own turns
-// change it. A bounded number of frameworks, executors and tasks that have ended are kept for people to look at.
+// change it. A bounded number of frameworks, executors and tasks that have ended are retained for display.
 
 import type { Timer } from '../../actors/clock.ts'
 import type { Pid } from '../../actors/pid.ts'
@@ -105,7 +105,7 @@ export interface AgentExecutor {
   verdict: AgentVerdict | undefined
 }
 
-/** An executor that has ended, as people can look at it. */
+/** A terminated executor, retained for display. */
 export interface CompletedExecutor {
   readonly id: string
   readonly info: ExecutorInfo
@@ -131,14 +131,14 @@ export interface Drain {
   readonly time_ms: number
 }
 
-/** Whether the agent is able to launch containers. Only tasks/fitness.ts changes this. */
+/** Whether the agent is able to launch containers. Only tasks/launch-health.ts changes this. */
 export interface Fitness {
   /** Why nothing can be launched; undefined while launches work. */
   why: string | undefined
-  /** Timer of the next trial launch. */
+  /** Timer of the next test launch. */
   next: Timer | undefined
   triedAtMs: number
-  /** The pause before the next attempt of an agent that is unfit. */
+  /** Backoff between test launches while launches fail. */
   pauseMs: number
 }
 

@@ -27,7 +27,7 @@ export class MasterLink {
   firstAttemptAtMs = 0
   lastComplaintAtMs = Number.NEGATIVE_INFINITY
   lastError: 'no answer' | 'no connection' = 'no answer'
-  /** Why no leading master is found, for people; undefined if one is known. */
+  /** Why no leading master is found, for display; undefined if one is known. */
   trouble: () => string | undefined = () => undefined
   /** The pause before the next attempt; random jitter is added. */
   retryMs = 0

@@ -10,17 +10,17 @@ import { usedResources } from './used.ts'
 
 const COUNTERS = {
   container_launch_errors: 'Executors and tasks whose container could not be started.',
-  executors_terminated: 'Executors that have ended.',
-  invalid_framework_messages: 'Messages of frameworks that no executor could take.',
-  invalid_status_updates: 'Task statuses of executors that were refused.',
+  executors_terminated: 'Executors that have terminated.',
+  invalid_framework_messages: 'Framework messages that could not be delivered to an executor.',
+  invalid_status_updates: 'Status updates from executors that were rejected.',
   recovery_errors: 'Checkpoints of the earlier agent that could not be read.',
   tasks_failed: 'Tasks that failed.',
-  tasks_finished: 'Tasks that finished well.',
+  tasks_finished: 'Tasks that finished successfully.',
   tasks_gone: 'Tasks that were lost with their executor.',
   tasks_killed: 'Tasks that were killed.',
-  tasks_lost: 'Tasks that were lost, of frameworks that do not know of unreachable agents.',
-  valid_framework_messages: 'Messages of frameworks that were passed to their executors.',
-  valid_status_updates: 'Task statuses of executors that were taken.',
+  tasks_lost: 'Lost tasks of frameworks that are not partition-aware.',
+  valid_framework_messages: 'Framework messages that were delivered to executors.',
+  valid_status_updates: 'Status updates from executors that were accepted.',
 } as const
 
 export type CounterName = keyof typeof COUNTERS
@@ -81,17 +81,17 @@ function gauges(state: AgentState, now: () => number): Record<string, Described>
       () => Number(state.master.isRegistered),
       'Whether the agent is registered with a master.',
     ],
-    uptime_secs: [() => (now() - state.startedAtMs) / 1000, 'How long this agent runs.'],
-    frameworks_active: [() => state.frameworks.size, 'Frameworks that run something here.'],
+    uptime_secs: [() => (now() - state.startedAtMs) / 1000, 'Uptime of the agent.'],
+    frameworks_active: [() => state.frameworks.size, 'Frameworks with executors on this agent.'],
     executors_registering: [executors('REGISTERING'), 'Executors that are being started.'],
     executors_running: [executors('RUNNING'), 'Executors that run.'],
-    executors_terminating: [executors('TERMINATING'), 'Executors that are being ended.'],
+    executors_terminating: [executors('TERMINATING'), 'Executors that are terminating.'],
     // Tasks that wait for their executor are being staged, too.
     tasks_staging: [
       () =>
         tasks('TASK_STAGING')() +
         [...state.executors()].reduce((count, { queued }) => count + queued.size, 0),
-      'Tasks that wait for their start.',
+      'Tasks in TASK_STAGING.',
     ],
     tasks_starting: [tasks('TASK_STARTING'), 'Tasks in TASK_STARTING.'],
     tasks_running: [tasks('TASK_RUNNING'), 'Tasks in TASK_RUNNING.'],

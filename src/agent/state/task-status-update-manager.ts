@@ -181,8 +181,9 @@ export class TaskStatusUpdateManager extends Actor {
     flight.timer = this.delay(retryMs, () => {
       flight.retryMs = nextRetryMs(retryMs)
       const fields = { task_id: flight.stream.taskId, state: update.status.state, afterMs: retryMs }
-      if (isTerminal(update.status.state)) this.log.info(fields, 'no acknowledgement; sent again')
-      else this.log.debug(fields, 'no acknowledgement; sent again')
+      if (isTerminal(update.status.state))
+        this.log.info(fields, 'resending unacknowledged status update')
+      else this.log.debug(fields, 'resending unacknowledged status update')
       this.#send(flight)
     })
   }

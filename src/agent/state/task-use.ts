@@ -58,7 +58,7 @@ export class TaskUse {
 
 function cores(from: Reading, to: Reading): number {
   const span = to.time - from.time
-  // Without control groups, the total may fall: the CPU time of a process that nobody waited for is lost when it ends.
+  // Without cgroups, the total may fall: the CPU time of a process that nobody waited for is lost when it ends.
   return span <= 0 ? 0 : Math.max(0, to.cpuSeconds - from.cpuSeconds) / span
 }
 

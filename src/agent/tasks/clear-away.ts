@@ -1,5 +1,5 @@
-// Clears away an executor when the ends of all its tasks are acknowledged, a framework when it has no executor left, and the agent
-// itself, if it was told to end, when it has no framework left.
+// Removes an executor when the terminal updates of all its tasks are acknowledged, and a framework
+// when it has no executor left. Completes the agent's shutdown when no framework is left.
 
 import type { AgentContext } from '../context.ts'
 import type { Task } from '../../messages/task.ts'
@@ -45,7 +45,7 @@ export function completeTask(
   executor.completed.push(task)
   // A later task of the same id may be killed for another reason.
   executor.whyKilled.delete(task.task_id.value)
-  // The command may have secrets, and people do not look for it here.
+  // The command may contain secrets.
   const { command: _, data: __, container: ___, ...shown } = info
   options.past.add(state.agentId!, {
     framework: framework.info,
@@ -85,7 +85,7 @@ export function removeFrameworkIfIdle(a: AgentContext, framework: AgentFramework
 /** Ends the agent if it was told to end and nothing runs here any more. */
 export function endAgentIfIdle({ actor, log, options, state }: AgentContext): void {
   if (state.ending === undefined || state.frameworks.size > 0) return
-  log.info({ reason: state.ending }, 'the agent has ended all it ran and ends')
+  log.info({ reason: state.ending }, 'all tasks have terminated; exiting')
   options.onShutdown?.(state.ending)
   actor.terminate(actor.self)
 }

@@ -26,7 +26,7 @@ export async function followDrain(a: AgentContext, config: DrainConfig | undefin
   if (!config && !before) return
   if (!config || !before || !isSame(config, before.config)) {
     state.drain = config && { config, time_ms: actor.clock.wall() }
-    log.info({ ...config }, config ? 'told to drain' : 'back in service')
+    log.info({ ...config }, config ? 'draining started' : 'draining cancelled')
     await actor.resume(writeDown(a, state.drain))
   }
   // The master may have changed or cancelled the drain meanwhile.
@@ -44,7 +44,7 @@ async function writeDown(
     await options.checkpoints.drain(state.agentId!, drain)
   } catch (error) {
     // The master repeats the drain config, also to a restarted agent.
-    log.warn({ error: messageOf(error) }, 'draining could not be written down')
+    log.warn({ error: messageOf(error) }, 'failed to checkpoint drain')
   }
 }
 

@@ -1,7 +1,7 @@
 // How executors end: because they are asked to, because the agent kills them, or by themselves.
 //
 //   endExecutor ─▶ SHUTDOWN ─▶ the executor ends ────────────────────┐
-//        └─────── not connected, or not in time ─▶ killExecutor ─────┴─▶ processEnded ─▶ executorEnded ─▶ clear-away.ts
+//        └─────── not connected, or not in time ─▶ killExecutor ─────┴─▶ processEnded ─▶ executorEnded ─▶ cleanup.ts
 
 import { formatDuration } from '../../base/duration.ts'
 import type { AgentContext } from '../context.ts'
@@ -39,7 +39,7 @@ export function endExecutor(
   const graceMs = shutdownGraceMs(a, executor)
   executor.deadline = a.actor.delay(graceMs, () => {
     const fields = { executor_id: executor.id, framework_id: executor.framework.id }
-    a.log.warn(fields, `executor did not end within ${formatDuration(graceMs)}; killing it`)
+    a.log.warn(fields, `executor did not exit within ${formatDuration(graceMs)}; killing it`)
     killExecutor(a, executor)
   })
 }

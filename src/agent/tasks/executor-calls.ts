@@ -32,7 +32,7 @@ export function executorCall(a: AgentContext, call: ExecutorCall, from: Pid): Pr
   }
   const tell = (event: ExecutorEvent): void => actor.ref(ExecutorEvents, from).tell('event', event)
   if (typeof executor === 'string') {
-    log.warn(fields, `${call.type} of an executor that this agent does not know`)
+    log.warn(fields, `ignoring ${call.type} from an unknown executor`)
     return tell({ type: 'ERROR', error: { message: executor } })
   }
   if (call.type === 'SUBSCRIBE') {
@@ -105,7 +105,7 @@ export function shutdownExecutor(
   const executor = a.state.executor(framework_id.value, executor_id.value)
   if (!executor) return
   const fields = { framework_id: framework_id.value, executor_id: executor.id }
-  a.log.info(fields, 'asked to end an executor')
+  a.log.info(fields, 'shutting down executor')
   endExecutor(a, executor)
 }
 

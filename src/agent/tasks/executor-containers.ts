@@ -49,7 +49,7 @@ export async function resizeContainer(a: AgentContext, executor: AgentExecutor):
   } catch (error) {
     if (hasTerminated()) return
     const fields = { executor_id: executor.id, framework_id: executor.framework.id }
-    a.log.error({ ...fields, error: messageOf(error) }, 'a container could not be resized')
+    a.log.error({ ...fields, error: messageOf(error) }, 'failed to resize container')
     executor.verdict ??= {
       state: 'TASK_FAILED',
       reason: 'REASON_CONTAINER_UPDATE_FAILED',

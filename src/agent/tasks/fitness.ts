@@ -2,10 +2,10 @@
 // again and again, and all tasks would end there.
 //
 //   a launch fails ─▶ the agent launches a container of its own ─▶ works: the task was at fault
-//                               ▲                               └▶ fails: the agent is unfit. The master offers nothing of it
+//                               ▲                               └▶ fails: the master stops offering the agent
 //                               └──────── a while later ◀────────────────┘
 //
-// So a framework cannot make an agent unfit, whatever it launches.
+// So a framework's faulty tasks cannot take an agent out of service.
 
 import type { Timer } from '../../actors/clock.ts'
 import { minutes, seconds } from '../../base/duration.ts'
@@ -14,11 +14,11 @@ import type { AgentContext } from '../context.ts'
 import { describeWaitStatus } from '../machine/processes/wait-status.ts'
 import { SANDBOX_MODE, trialDir } from '../machine/disk/paths.ts'
 
-/** Shortest pause between two trial launches. Frameworks may launch faulty tasks all the time; that costs one trial container per pause. */
+/** Shortest pause between two test launches. Frameworks may launch faulty tasks all the time; that costs one test container per pause. */
 const MIN_PAUSE_MS = seconds(10)
-/** The longest pause between two attempts of an agent that is unfit. */
+/** Maximum backoff between test launches while launches fail. */
 const MAX_PAUSE_MS = minutes(1)
-/** A trial container that has not ended after this time has failed. */
+/** A test container that has not ended after this time has failed. */
 const LIMIT_MS = seconds(30)
 
 /** To be called when a launch has failed, for whatever reason. */
@@ -39,16 +39,13 @@ async function look(a: AgentContext): Promise<void> {
   fitness.triedAtMs = actor.clock.now()
   if (why === undefined) {
     fitness.next = undefined
-    if (fitness.why !== undefined) log.info('launches work again: the agent is offered again')
+    if (fitness.why !== undefined) log.info('test launch succeeded; the agent is offered again')
   } else {
     const isNew = fitness.why === undefined
     fitness.pauseMs = isNew ? MIN_PAUSE_MS : Math.min(fitness.pauseMs * 2, MAX_PAUSE_MS)
     fitness.next = actor.delay(fitness.pauseMs, () => look(a))
     if (isNew) {
-      log.error(
-        { why },
-        'nothing can be launched here: the agent is not offered until that is mended',
-      )
+      log.error({ why }, 'test launch failed; the agent is not offered until the cause is fixed')
     }
   }
   if (fitness.why === why) return
@@ -56,7 +53,7 @@ async function look(a: AgentContext): Promise<void> {
   tellFitness(a)
 }
 
-/** Reports the agent's fitness in a pong. A master that does not know the field `unfit` takes it for an answer to its last ping. */
+/** Reports whether launches work, in a pong. A master that does not know the field `unfit` takes it for an answer to its last ping. */
 export function tellFitness(a: AgentContext): void {
   if (a.state.info.id) a.tellMaster('pong', pongOf(a))
 }
@@ -66,7 +63,7 @@ export function pongOf({ state }: AgentContext) {
   return { agent_id: state.info.id!, ...(why !== undefined && { unfit: why }) }
 }
 
-/** Launches a trial container like a task's, with a command that cannot fail. Resolves with why the launch failed, or undefined. */
+/** Launches a test container like a task's, with a command that cannot fail. Resolves with why the launch failed, or undefined. */
 async function tryLaunch(a: AgentContext): Promise<string | undefined> {
   const { actor, options, state } = a
   const { checkpoints, environment, files, processes, workDir } = options
@@ -93,7 +90,7 @@ async function tryLaunch(a: AgentContext): Promise<string | undefined> {
   const late = new Promise<string>(resolve => {
     limit = actor.delay(LIMIT_MS, () => {
       processes.abandon?.(containerId)
-      resolve(`a container did not end within ${LIMIT_MS / 1_000} s`)
+      resolve(`the test container did not exit within ${LIMIT_MS / 1_000} s`)
     })
   })
   const why = await actor.resume(Promise.race([attempt().catch(messageOf), late]))

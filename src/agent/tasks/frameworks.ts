@@ -19,7 +19,7 @@ export function updateFramework(
   if (!info.checkpoint || framework.executors.size === 0) return
   options.checkpoints.framework(state.agentId!, info).catch((error: unknown) => {
     const fields = { framework_id: info.id?.value, error: messageOf(error) }
-    log.warn(fields, 'what a framework says of itself could not be written down')
+    log.warn(fields, 'failed to checkpoint framework info')
   })
 }
 
@@ -29,7 +29,7 @@ export function shutdownFramework(a: AgentContext, { framework_id }: ShutdownFra
   // There may be updates without the framework: of tasks that the agent refused, or did not know.
   a.updates.forget(framework_id.value)
   if (!framework || framework.state === 'TERMINATING') return
-  a.log.info({ framework_id: framework.id }, 'the framework is gone; ending its executors')
+  a.log.info({ framework_id: framework.id }, 'framework removed; shutting down its executors')
   endFramework(a, framework)
 }
 

@@ -15,7 +15,7 @@ export function killTask(
   const taskId = task_id.value
   const framework = state.framework(framework_id.value)
   const fields = { framework_id: framework_id.value, task_id: taskId }
-  if (!framework) return log.warn(fields, 'kill ignored: its framework has nothing here')
+  if (!framework) return log.warn(fields, 'kill ignored: unknown framework')
   const executor = state.executorOf(framework.id, taskId)
   if (!executor) {
     // The task was refused, and the update that says so is on its way to the scheduler.
@@ -23,7 +23,7 @@ export function killTask(
     // The kill was sent before the master noticed that the agent was disconnected. The launch may have been, too, and is ignored for the
     // same reason. After reregistration the master reports what became of the task.
     if (!state.master.isRegistered) {
-      return log.warn(fields, 'kill ignored: the agent is not registered at present')
+      return log.warn(fields, 'kill ignored: the agent is not registered')
     }
     return refuseTask(a, framework, taskId, {
       state: 'TASK_DROPPED',

@@ -1,4 +1,5 @@
-// An agent that was started again remembers the tasks that had ended before, and shows their sandboxes as long as these are there.
+// Restores the history of completed tasks after an agent restart, and serves their sandboxes while
+// these exist.
 
 import { type ExecutorPlace, sandboxDir } from '../machine/disk/paths.ts'
 import type { PastTask } from '../checkpoint/past-tasks.ts'

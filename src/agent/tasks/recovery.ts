@@ -145,7 +145,7 @@ async function goOnWithExecutor(
   const hasStarted = [...executor.tasks.values()].some(({ state }) => state !== 'TASK_STAGING')
   executor.verdict = hasStarted ? GONE : NEVER_LAUNCHED
   const fields = { executor_id: executor.id, framework_id: executor.framework.id }
-  a.log.warn(fields, `nothing is left of an executor: ${executor.verdict.message}`)
+  a.log.warn(fields, `executor container not found: ${executor.verdict.message}`)
   return executorEnded(a, executor, NEVER_RAN)
 }
 

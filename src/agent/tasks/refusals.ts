@@ -26,7 +26,7 @@ export interface RefusalContext {
   readonly others?: readonly Pick<TaskInfo, 'resources'>[]
 }
 
-/** The verdict on every task that comes while the agent is drained. */
+/** The status of every task that arrives while the agent drains. */
 export const DRAINING: AgentVerdict = {
   state: 'TASK_DROPPED',
   reason: 'REASON_AGENT_DRAINING',
@@ -72,7 +72,7 @@ export function whyGroupRefused(
   for (const task of tasks) {
     const { executor: _, ...alone } = task
     if ((executor.container ?? task.container)?.type === 'DOCKER') {
-      return invalid('Docker containers are not for the tasks of a group')
+      return invalid('Tasks of a group cannot use Docker containers')
     }
     // The default executor runs each task as a command. For a custom executor its own command counts, not the task's.
     const why =
@@ -98,7 +98,7 @@ function malformed(task: TaskInfo, framework: FrameworkInfo): AgentVerdict | und
   }
   const { executor } = task
   if (executor?.type === 'DEFAULT') {
-    return invalid('The default executor is for task groups')
+    return invalid('The default executor only runs task groups')
   }
   if (executor && !executor.command) {
     return invalid("'ExecutorInfo.command' must be set for 'CUSTOM' executor")
@@ -153,7 +153,7 @@ function unsupportedContainer(
       type => type === undefined || type === 'COMMAND',
     )
     if (network === 'HOST' || isReached) return undefined
-    return invalid('Checks by HTTP and TCP reach only Docker containers on the network of the host')
+    return invalid('HTTP and TCP checks of Docker containers require the host network')
   }
   if (!containerizers.has('mesos')) return noContainerizer('other than Docker')
   if (!container) return undefined
@@ -184,7 +184,7 @@ function unsupportedCommand(
   for (const { name, type, secret } of command?.environment?.variables ?? []) {
     if (type === 'SECRET' && secret?.value === undefined) {
       return launchFailed(
-        `Failed to launch container: the environment variable '${name}' is a reference to a secret, and this agent resolves none; it takes those that come with their value`,
+        `Failed to launch container: the environment variable '${name}' refers to a secret; this agent supports only secrets of type VALUE`,
       )
     }
     if (type === 'SECRET' && Buffer.from(secret?.value?.data ?? '', 'base64').includes(0)) {
@@ -193,7 +193,7 @@ function unsupportedCommand(
       )
     }
     if (name === '' || name.includes('=') || name.includes('\0')) {
-      return invalid(`'${name}' is no name of an environment variable`)
+      return invalid(`'${name}' is not a valid environment variable name`)
     }
   }
   const texts = [command?.value, ...(command?.arguments ?? [])]

@@ -1,7 +1,7 @@
 // The master wants a task run, or a task group: `run_task` and `run_task_group`.
 //
 //   refused   ─▶ status-updates.ts: an update that says why
-//   accepted  ─▶ its executor runs      queued, written down if the framework checkpoints, then given to the executor
+//   accepted  ─▶ its executor runs      queued, checkpointed if the framework checkpoints, then given to the executor
 //             └▶ there is no executor   queued; start-executor.ts starts one, which subscribes and is given the tasks
 
 import type { RunTask, RunTaskGroup } from '../../messages/agent-registration.ts'
@@ -90,7 +90,7 @@ function frameworkOf(
   const id = info.id?.value
   const task = task_id.value
   if (!state.master.isRegistered) {
-    log.warn({ task_id: task }, 'task ignored: the agent is not registered at present')
+    log.warn({ task_id: task }, 'task ignored: the agent is not registered')
     // A master that never noticed the disconnection has counted the executor, and would consider it running from then on.
     if (isNew !== false && executor && id !== undefined) {
       const executorId = executor.executor_id.value
@@ -104,7 +104,7 @@ function frameworkOf(
   }
   const framework = state.framework(id) ?? state.addFramework(id, info)
   if (framework.state === 'TERMINATING') {
-    log.warn({ framework_id: id, task_id: task }, 'task ignored: its framework ends')
+    log.warn({ framework_id: id, task_id: task }, 'task ignored: its framework is shutting down')
     return undefined
   }
   framework.info = info
@@ -132,7 +132,7 @@ async function addTasks(a: AgentContext, executor: AgentExecutor, launch: Launch
   )
   if (known) {
     const fields = { framework_id: framework.id, task_id: known.task_id.value }
-    return a.log.warn(fields, 'launch ignored: this task is here already')
+    return a.log.warn(fields, 'launch ignored: duplicate task id')
   }
   const verdict = whyNotAdded(a, executor, launch)
   if (verdict) return refuse(a, framework, launch, verdict)

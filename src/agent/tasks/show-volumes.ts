@@ -1,5 +1,5 @@
-// People who look at a sandbox find the data of its persistent volumes there, as the task does. On the machine those places are empty, or
-// links that lead out of the sandbox.
+// Serves the data of persistent volumes inside the sandbox in `/files`, where the task sees it. On
+// the host those paths are empty, or links that lead out of the sandbox.
 
 import type { AgentContext } from '../context.ts'
 import { persistentVolumes } from '../containers/spec/persistent-volumes.ts'
@@ -17,7 +17,7 @@ export function hideVolumes(a: AgentContext, executor: AgentExecutor): void {
   for (const [name] of places(a, executor)) a.attachments.detach(name)
 }
 
-/** Each volume of an executor and its tasks: where people see it, and the path of its data. */
+/** Each volume of an executor and its tasks: its virtual path, and the path of its data. */
 function* places(
   { options }: AgentContext,
   executor: AgentExecutor,

@@ -97,7 +97,7 @@ export async function startExecutor(a: AgentContext, executor: AgentExecutor): P
     const latest = latestRunLink(options.workDir, runOf(a, executor))
     await actor.resume(options.files.linkLatest(latest, containerId))
   } catch (error) {
-    return launchFailed(a, executor, `the sandbox could not be made: ${messageOf(error)}`)
+    return launchFailed(a, executor, `failed to create the sandbox: ${messageOf(error)}`)
   }
   showSandbox(a, executor)
   const verdict = (await actor.resume(ready)).find(each => each !== undefined)
@@ -158,9 +158,7 @@ async function saveTask(
 
 function unsavedBecause({ metrics }: AgentContext, error: unknown): AgentVerdict {
   metrics.count('container_launch_errors')
-  return failedLaunch(
-    `what the next agent has to know could not be written down: ${messageOf(error)}`,
-  )
+  return failedLaunch(`failed to checkpoint the task: ${messageOf(error)}`)
 }
 
 /** Checkpoints the token of an executor that may outlive this agent. Resolves as `readyTask` does. */

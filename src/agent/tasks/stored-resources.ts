@@ -62,7 +62,7 @@ async function whenIdle(
   const left = others.isEmpty ? others : stored.resources.subtract(inUse(state))
   if (!left.contains(others)) {
     return unknown(
-      `Too little is left of the reservation ${describe(others)}: other tasks use it, and an operation that was to add to it may have failed`,
+      `The reservation ${describe(others)} is insufficient: other tasks use it, and an operation to extend it may have failed`,
     )
   }
   stored.undecided.delete(user)

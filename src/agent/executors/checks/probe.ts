@@ -22,19 +22,19 @@ export type ProbeResult =
   | { readonly type: 'TCP'; readonly succeeded: boolean }
   | { readonly type: 'FOREIGN'; readonly message: string }
 
-/** Why a health check with this result has failed, for people. */
+/** The cause of a failed health check, for display. */
 export function failureCause(result: ProbeResult | undefined): string {
   switch (result?.type) {
     case undefined:
-      return 'the check timed out, or could not be made'
+      return 'the check timed out or could not run'
     case 'COMMAND':
       return result.exitCode < 0
-        ? 'a signal ended the command'
+        ? 'the command was terminated by a signal'
         : `the command exited with status ${result.exitCode}`
     case 'HTTP':
       return `the response had status ${result.statusCode}`
     case 'TCP':
-      return 'no connection was possible'
+      return 'the connection failed'
     case 'FOREIGN':
       return result.message
   }
@@ -75,7 +75,7 @@ export const failuresOf = ({ consecutive_failures }: HealthCheck): number =>
 
 const LOOPBACK = { IPv4: '127.0.0.1', IPv6: '::1' }
 
-/** The health check must be well formed, which the master sees to. */
+/** The master has validated the health check. */
 export function healthProbe({ type, command, http, tcp }: HealthCheck): Probe | undefined {
   if (type === 'COMMAND') return command && { type, command }
   if (type === 'HTTP') {

@@ -1,4 +1,4 @@
-// Runs probes. Real in system-probes.ts; in the simulator tests say what the results are.
+// Runs probes: on the host in system-probes.ts, with scripted results in the simulator.
 
 import type { HostPort } from '../../machine/processes/sockets.ts'
 import type { Probe, ProbeResult } from './probe.ts'
