@@ -24,11 +24,11 @@ import { AgentUsage } from '../messages/usage.ts'
 import { ContainerCalls } from './api/container-calls.ts'
 import { AgentHistory } from '../messages/history.ts'
 import { completedTasks } from './api/completed-tasks.ts'
-import type { ProcessFacts } from './api/reading-calls.ts'
+import type { ProcessInfo } from './api/info-calls.ts'
 import { addRoutes } from './api/routes.ts'
 import { taskCommand } from './api/task-command.ts'
 import { Terminals } from './api/terminals.ts'
-import { UsageWatch } from './api/usage-watch.ts'
+import { UsageSampler } from './api/usage-sampler.ts'
 import type { AgentContext, AgentOptions } from './context.ts'
 import { metaAgentsDir } from './machine/disk/meta-paths.ts'
 import { trialDir } from './machine/disk/paths.ts'
@@ -47,7 +47,7 @@ import { watchNetworks } from './registration/network-watch.ts'
 import { statusAcknowledged } from './registration/operation-statuses.ts'
 import { applyOperation } from './registration/operations.ts'
 import {
-  appointMaster,
+  masterChanged,
   beginRegistration,
   isMaster,
   masterExited,
@@ -58,7 +58,7 @@ import { MasterLink } from './state/master-link.ts'
 import { AgentMetrics } from './state/metrics.ts'
 import { StoredResources } from './state/stored-resources.ts'
 import { TaskStatusUpdateManager } from './state/task-status-update-manager.ts'
-import { followDrain, resumeDrain } from './tasks/draining.ts'
+import { applyDrain, resumeDrain } from './tasks/draining.ts'
 import {
   executorCall,
   executorExited,
@@ -67,18 +67,18 @@ import {
 } from './tasks/executor-calls.ts'
 import { shutdownFramework, updateFramework } from './tasks/frameworks.ts'
 import { killTask } from './tasks/kill-task.ts'
-import { recall } from './tasks/recall.ts'
-import { goOn } from './tasks/recovery.ts'
+import { restoreCompleted } from './tasks/restore-completed.ts'
+import { recoverTasks } from './tasks/recovery.ts'
 import { runTask, runTaskGroup } from './tasks/run-task.ts'
 import { forwardUpdate, updateAcknowledged } from './tasks/status-updates.ts'
 
 /** Rate limit of warnings about updates for tasks that an executor does not have. */
-const COMPLAINT_MS = seconds(10)
+const WARNING_INTERVAL_MS = seconds(10)
 
 /** Parts of the agent that are made in its first turn, since they need the actor's context. */
 interface Parts {
   readonly context: AgentContext
-  readonly usage: UsageWatch
+  readonly usage: UsageSampler
   readonly terminals: Terminals
 }
 
@@ -108,7 +108,7 @@ export class Agent extends Actor {
       update_framework: (message, from) =>
         fromMaster(this.#a, from, 'update_framework', () => updateFramework(this.#a, message)),
       drain: ({ drain }, from) =>
-        fromMaster(this.#a, from, 'drain', () => followDrain(this.#a, drain)),
+        fromMaster(this.#a, from, 'drain', () => applyDrain(this.#a, drain)),
       apply_operation: (message, from) =>
         fromMaster(this.#a, from, 'apply_operation', () => applyOperation(this.#a, message)),
       operation_status_acknowledgement: (message, from) =>
@@ -132,8 +132,8 @@ export class Agent extends Actor {
         this.#parts.usage.history(framework_id.value, task_id.value),
     }),
     serve(AgentTerminals, {
-      open: (wanted, from) => this.#parts.terminals.open(wanted, from),
-      read: wanted => this.#parts.terminals.read(wanted),
+      open: (request, from) => this.#parts.terminals.open(request, from),
+      read: request => this.#parts.terminals.read(request),
       write: typed => this.#parts.terminals.write(typed),
       close: named => this.#parts.terminals.close(named),
     }),
@@ -141,21 +141,21 @@ export class Agent extends Actor {
 
   readonly #options: AgentOptions
   readonly #attachments: FileAttachments
-  readonly #facts: ProcessFacts
-  #made: Parts | undefined
+  readonly #processInfo: ProcessInfo
+  #initialized: Parts | undefined
   #detector: Detector | undefined
 
-  constructor(options: AgentOptions, attachments: FileAttachments, facts: ProcessFacts) {
+  constructor(options: AgentOptions, attachments: FileAttachments, facts: ProcessInfo) {
     super()
     this.#options = options
     this.#attachments = attachments
-    this.#facts = facts
+    this.#processInfo = facts
   }
 
   /** The parts exist from the actor's first turn on. */
   get #parts(): Parts {
-    assert(this.#made !== undefined, 'the agent has been spawned')
-    return this.#made
+    assert(this.#initialized !== undefined, 'the agent has been spawned')
+    return this.#initialized
   }
 
   get #a(): AgentContext {
@@ -168,11 +168,11 @@ export class Agent extends Actor {
     const { gc, masters, measures = [], recovered: before } = options
     const a = this.#makeContext()
     const containers = new ContainerCalls(a)
-    const usage = new UsageWatch(a)
-    this.#made = { context: a, usage, terminals: new Terminals(a, containers) }
+    const usage = new UsageSampler(a)
+    this.#initialized = { context: a, usage, terminals: new Terminals(a, containers) }
     const { metrics, state } = a
     this.spawn(a.updates)
-    addRoutes(a, this.#facts, containers)
+    addRoutes(a, this.#processInfo, containers)
     this.log.info(
       {
         master: options.printableFlags['master'],
@@ -185,9 +185,9 @@ export class Agent extends Actor {
       metrics.recovered(before.errors)
       void makeAgentDirectory(a)
       state.drain = before.drain
-      const goingOn = goOn(a, before)
-      recall(a, before.past)
-      await goingOn
+      const recovering = recoverTasks(a, before)
+      restoreCompleted(a, before.past)
+      await recovering
       await resumeDrain(a)
     }
     for (const measure of measures) measure(this.metrics)
@@ -199,7 +199,7 @@ export class Agent extends Actor {
       id !== undefined &&
       [`${metaAgentsDir(options.workDir)}/${id}`, trialDir(options.workDir, id)].includes(path)
     void gc?.begin(path => isOwn(path) || state.usesSandbox(path))
-    const changed = (leader: Pid) => appointMaster(a, leader)
+    const changed = (leader: Pid) => masterChanged(a, leader)
     this.#detector = detectorOf({ context: this.context, masters, changed })
     state.master.trouble = () => this.#detector?.trouble
     this.#detector.begin()
@@ -211,9 +211,9 @@ export class Agent extends Actor {
     this.#options.gc?.end()
   }
 
-  protected override exited(gone: Pid): Promise<void> | void {
-    masterExited(this.#a, gone)
-    return executorExited(this.#a, gone)
+  protected override exited(exitedPid: Pid): Promise<void> | void {
+    masterExited(this.#a, exitedPid)
+    return executorExited(this.#a, exitedPid)
   }
 
   /** Unregisters the agent and kills all its tasks, then calls `AgentOptions.onShutdown`. */
@@ -254,10 +254,10 @@ export class Agent extends Actor {
       attachments: this.#attachments,
       log: this.log,
       actor: this.context,
-      tellMaster: (name, message) => {
+      sendToMaster: (name, message) => {
         if (state.master.isRegistered) masterOf(a).tell(name, message)
       },
-      complain: rateLimited(() => this.clock.now(), COMPLAINT_MS),
+      limitWarnings: rateLimited(() => this.clock.now(), WARNING_INTERVAL_MS),
     }
     return a
   }

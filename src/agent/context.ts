@@ -14,7 +14,7 @@ import type { Image } from '../messages/volume.ts'
 import type { ExecutorTokens } from './executors/tokens.ts'
 import type { Checkpoints } from './checkpoint/checkpoints.ts'
 import type { PastTasks } from './checkpoint/past-tasks.ts'
-import type { StoredRecord } from './checkpoint/forms.ts'
+import type { StoredRecord } from './checkpoint/records.ts'
 import type { Recovered } from './checkpoint/recovered.ts'
 import type { ContainerizerName } from './containers/spec/containerizer-names.ts'
 import type { Environment } from './containers/spec/environment.ts'
@@ -146,7 +146,7 @@ export interface AgentContext {
   /** The agent's actor: its clock, timers, links and turns. */
   readonly actor: Context
   /** Sends a message to the master. The message is dropped while the agent is not registered. */
-  tellMaster<K extends CastNames<ToMaster>>(name: K, message: RequestOf<ToMaster[K]>): void
+  sendToMaster<K extends CastNames<ToMaster>>(name: K, message: RequestOf<ToMaster[K]>): void
   /** Rate-limits warnings about executors' updates to one in 10 seconds. */
-  readonly complain: ReturnType<typeof rateLimited>
+  readonly limitWarnings: ReturnType<typeof rateLimited>
 }

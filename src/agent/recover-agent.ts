@@ -8,7 +8,7 @@ import type { Resource } from '../messages/resource.ts'
 import { isTerminal } from '../messages/status.ts'
 import { Resources } from '../resources/resources.ts'
 import { standaloneContainer } from './api/standalone.ts'
-import { type Policy, whyIncompatible } from './checkpoint/compatible.ts'
+import { type Policy, incompatibleChanges } from './checkpoint/compatible.ts'
 import { readPastTasks } from './checkpoint/past-tasks.ts'
 import {
   NEW_ID_WARNING,
@@ -113,7 +113,11 @@ function checkCompatible(before: AgentInfo, agent: AgentSetup, policy: Policy): 
     attributes: [...attributes],
     ...(domain && { domain }),
   }
-  const changes = whyIncompatible({ ...before, resources: given(before.resources) }, now, policy)
+  const changes = incompatibleChanges(
+    { ...before, resources: given(before.resources) },
+    now,
+    policy,
+  )
   if (changes.length === 0) return
   throw new UserError(
     'conflict',

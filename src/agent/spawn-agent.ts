@@ -12,7 +12,7 @@ import { PastTasks } from './checkpoint/past-tasks.ts'
 import type { AgentSetup } from './context.ts'
 import { noVolumeFiles } from './machine/disk/volume-files.ts'
 import { recoverAgent, type RecoverAgentOptions } from './recover-agent.ts'
-import { recoverStored, tidyVolumes, withRoom } from './recover-stored.ts'
+import { recoverStored, recoverVolumes, coverReservations } from './recover-stored.ts'
 
 /** The id of the agent's actor, which also answers requests for paths that name no actor; as in Mesos. */
 const AGENT_ID = 'slave(1)'
@@ -42,10 +42,10 @@ export async function spawnAgent(
   const { disk, bootId } = recovery
   const { volumes = noVolumeFiles } = setup
   const stored = await recoverStored(disk, setup.workDir)
-  const resources = withRoom(setup, stored?.resources ?? [], log)
+  const resources = coverReservations(setup, stored?.resources ?? [], log)
   const recovered = await recoverAgent({ ...setup, resources }, log, recovery)
   if (recovery.cleanup) return undefined
-  const removing = stored && (await tidyVolumes(stored, volumes, log))
+  const removing = stored && (await recoverVolumes(stored, volumes, log))
   const checkpoints = new Checkpoints({ disk, workDir: setup.workDir, bootId, clock, log })
   const files = new FilesActor(setup.files)
   runtime.spawn(files, FILES_ID)

@@ -2,7 +2,7 @@
 // the end master and agents agree.
 
 import type { Address } from '../actors/pid.ts'
-import { StoredRecord } from '../agent/checkpoint/forms.ts'
+import { StoredRecord } from '../agent/checkpoint/records.ts'
 import { fromOneLine } from '../agent/checkpoint/lines.ts'
 import { storedResourcesPath } from '../agent/machine/disk/meta-paths.ts'
 import { checked } from '../base/checked.ts'

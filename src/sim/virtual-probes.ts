@@ -1,10 +1,10 @@
 // Simulated checks of tasks: answers come from a script, at once or never.
 
 import type { Probe, ProbeResult } from '../agent/executors/checks/probe.ts'
-import type { Probed, Probes } from '../agent/executors/checks/probes.ts'
+import type { ProbeTarget, Probes } from '../agent/executors/checks/probes.ts'
 
 /** A task's answer to a check. `never`: no answer comes, and the check waits until it is aborted. */
-export type Answers = (probe: Probe, task: Probed) => ProbeResult | undefined | 'never'
+export type Answers = (probe: Probe, task: ProbeTarget) => ProbeResult | undefined | 'never'
 
 /** Passes every check. */
 export const HEALTHY: Answers = ({ type }) => {
@@ -21,7 +21,7 @@ export const HEALTHY: Answers = ({ type }) => {
 export class VirtualProbes implements Probes {
   answers: Answers
   /** All checks so far, in order. */
-  readonly asked: { readonly probe: Probe; readonly task: Probed }[] = []
+  readonly asked: { readonly probe: Probe; readonly task: ProbeTarget }[] = []
   /** Number of checks that wait for an answer. */
   pending = 0
 
@@ -31,7 +31,7 @@ export class VirtualProbes implements Probes {
 
   ask(
     probe: Probe,
-    task: Probed,
+    task: ProbeTarget,
     stop: AbortSignal,
     begun: () => void,
   ): Promise<ProbeResult | undefined> {

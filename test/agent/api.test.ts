@@ -1,7 +1,7 @@
 // The agent's v1 API in a simulated world: what it refuses, and what it makes of programs in containers.
 
 import t from 'tap'
-import { MAX_GUESTS_OF_ONE } from '../../src/agent/api/guests.ts'
+import { MAX_NESTED_PER_CONTAINER } from '../../src/agent/api/api-launches.ts'
 import { ProcessIoStream } from '../../src/agent/api/process-io.ts'
 import type { Output } from '../../src/agent/containers/spec/program-io.ts'
 import { deferred } from '../../src/base/deferred.ts'
@@ -232,7 +232,7 @@ t.test('what a command prints is not kept', async t => {
 t.test('there is an end to how many are in one container', async t => {
   const { s, joins, id } = await apiScene()
   joins.hangs = true
-  for (let i = 0; i < MAX_GUESTS_OF_ONE; i++) {
+  for (let i = 0; i < MAX_NESTED_PER_CONTAINER; i++) {
     t.equal((await post(s, session(id(`s${i}`)))).status, 200)
   }
   t.match((await post(s, session(id('more')))).text, /too many such programs already: 64/)

@@ -4,7 +4,7 @@ import t from 'tap'
 import { Actor } from '../../src/actors/actor.ts'
 import type { Pid } from '../../src/actors/pid.ts'
 import { serve } from '../../src/actors/protocol.ts'
-import type { KillRecord } from '../../src/agent/checkpoint/forms.ts'
+import type { KillRecord } from '../../src/agent/checkpoint/records.ts'
 import type {
   LaunchedProcess,
   LaunchSpec,
@@ -19,7 +19,7 @@ import {
   DefaultExecutor,
   type DefaultExecutorOptions,
 } from '../../src/agent/executors/default-executor.ts'
-import { Killing } from '../../src/agent/executors/killing.ts'
+import { KillEscalation } from '../../src/agent/executors/kill-escalation.ts'
 import { exitedWith } from '../../src/agent/machine/processes/wait-status.ts'
 import { nestedContainer } from '../../src/agent/state/nested.ts'
 import { deferred } from '../../src/base/deferred.ts'
@@ -446,7 +446,7 @@ t.test('a later kill may leave less time, never more', async t => {
     const time_ms = clock.now()
     const signals: [string, number][] = []
     const noted: string[] = []
-    const killing = new Killing(
+    const killing = new KillEscalation(
       { why: 'request', time_ms, grace_ms: 2_000, ...(first && { delay_ms: first }) },
       {
         clock,

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { Checkpoints } from '../../src/agent/checkpoint/checkpoints.ts'
-import { whyIncompatible } from '../../src/agent/checkpoint/compatible.ts'
+import { incompatibleChanges } from '../../src/agent/checkpoint/compatible.ts'
 import { fromLines, fromOneLine, toLine } from '../../src/agent/checkpoint/lines.ts'
 import { deferred } from '../../src/base/deferred.ts'
 import { collectingLogger } from '../../src/base/log.ts'
@@ -102,9 +102,10 @@ t.test('what an agent may say otherwise than the one before, under each policy',
     ['no domain', region('q'), {}, /and is none$/, /and is none$/],
   ]
   const none = { hostname: 'here', resources: info().resources }
-  t.strictSame(whyIncompatible(none, none, 'equal'), [])
+  t.strictSame(incompatibleChanges(none, none, 'equal'), [])
   for (const [name, before, now, equal, additive] of cases) {
-    const why = (policy: 'equal' | 'additive') => whyIncompatible(info(before), info(now), policy)
+    const why = (policy: 'equal' | 'additive') =>
+      incompatibleChanges(info(before), info(now), policy)
     t.match(why('equal'), equal ? [equal] : [], name)
     t.equal(why('equal').length, equal ? 1 : 0, name)
     t.match(why('additive'), additive ? [additive] : [], name)

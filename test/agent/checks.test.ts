@@ -13,7 +13,7 @@ import {
   failureCause,
   healthProbe,
   isHealthy,
-  paceOf,
+  probeTiming,
 } from '../../src/agent/executors/checks/probe.ts'
 import { BoundedProbes } from '../../src/agent/executors/checks/probes.ts'
 import { systemProbes } from '../../src/agent/executors/checks/system-probes.ts'
@@ -62,10 +62,10 @@ t.test('a failed health check says why', async t => {
 })
 
 t.test('probes, paces and results', t => {
-  t.strictSame(paceOf({}), { delayMs: 15_000, intervalMs: 10_000, timeoutMs: 20_000 })
-  t.equal(paceOf({ timeout_seconds: 0 }).timeoutMs, Number.POSITIVE_INFINITY)
+  t.strictSame(probeTiming({}), { delayMs: 15_000, intervalMs: 10_000, timeoutMs: 20_000 })
+  t.equal(probeTiming({ timeout_seconds: 0 }).timeoutMs, Number.POSITIVE_INFINITY)
   const pace = { delay_seconds: 1, interval_seconds: 0, timeout_seconds: 0.5 }
-  t.strictSame(paceOf(pace), { delayMs: 1_000, intervalMs: 10, timeoutMs: 500 })
+  t.strictSame(probeTiming(pace), { delayMs: 1_000, intervalMs: 10, timeoutMs: 500 })
   t.strictSame([graceMsOf({}), failuresOf({})], [10_000, 3])
   const given = { grace_period_seconds: 0, consecutive_failures: 1 }
   t.strictSame([graceMsOf(given), failuresOf(given)], [0, 1])
@@ -520,15 +520,15 @@ t.test('each check leaves one timer, for the next one, and none when all is over
     onHealth: kills => void said.push(`health ${kills}`),
     onCheck: () => void said.push('check'),
   })
-  t.strictSame(checks.saidIn('TASK_RUNNING'), { check_status: { type: 'TCP', tcp: {} } })
+  t.strictSame(checks.statusFields('TASK_RUNNING'), { check_status: { type: 'TCP', tcp: {} } })
   checks.start(clock.now())
   await clock.advance(2_000)
   t.equal(timers.size, 2)
   await clock.advance(60_000)
   t.strictSame([said, timers.size], [['health false', 'check'], 2])
   const checked = { type: 'TCP', tcp: { succeeded: true } }
-  t.strictSame(checks.saidIn('TASK_RUNNING'), { healthy: true, check_status: checked })
-  t.strictSame(checks.saidIn('TASK_KILLED'), { check_status: { type: 'TCP', tcp: {} } })
+  t.strictSame(checks.statusFields('TASK_RUNNING'), { healthy: true, check_status: checked })
+  t.strictSame(checks.statusFields('TASK_KILLED'), { check_status: { type: 'TCP', tcp: {} } })
   probes.answers = () => 'never'
   await clock.advance(12_000)
   t.strictSame([probes.pending, timers.size], [2, 2])

@@ -1,7 +1,12 @@
 // Container ids in calls of the agent's API: which are valid, and which container each one means.
 
 import t from 'tap'
-import { chainOf, findContainer, idOf, whyNoName } from '../../src/agent/api/container-names.ts'
+import {
+  qualifiedId,
+  findContainer,
+  idOf,
+  validateContainerId,
+} from '../../src/agent/api/container-names.ts'
 import { nestedContainer } from '../../src/agent/state/nested.ts'
 import { taskRecord } from '../../src/agent/state/task-record.ts'
 import type { ContainerID } from '../../src/messages/ids.ts'
@@ -15,20 +20,20 @@ t.test('a name as one text, and back', t => {
   for (const ids of ['a', 'a-1.B_2', 'a.b.c']) {
     const [first = '', ...below] = ids.split('.')
     const id = named(first, ...below)
-    t.equal(chainOf(id), ids)
+    t.equal(qualifiedId(id), ids)
     t.strictSame(idOf(ids), id)
-    t.equal(whyNoName(id), undefined)
+    t.equal(validateContainerId(id), undefined)
   }
   const deep = (levels: number) => named('a', ...Array.from({ length: levels - 1 }, () => 'b'))
-  t.equal(chainOf(deep(32))?.length, 63)
-  t.equal(chainOf(deep(33)), undefined, 'too many levels')
+  t.equal(qualifiedId(deep(32))?.length, 63)
+  t.equal(qualifiedId(deep(33)), undefined, 'too many levels')
   t.end()
 })
 
 t.test('names that no container can have', t => {
   const most = 'x'.repeat(242)
-  t.equal(whyNoName(named(most)), undefined)
-  t.equal(chainOf(named(most)), most)
+  t.equal(validateContainerId(named(most)), undefined)
+  t.equal(qualifiedId(named(most)), most)
   const inParent = "'ContainerID.parent' is invalid: "
   const cases: [ContainerID, string][] = [
     [named(''), 'ID must not be empty'],
@@ -39,8 +44,8 @@ t.test('names that no container can have', t => {
     [named('', ''), 'ID must not be empty'],
   ]
   for (const [id, why] of cases) {
-    t.ok(whyNoName(id)?.startsWith(why), `${whyNoName(id)}`)
-    t.equal(chainOf(id), undefined)
+    t.ok(validateContainerId(id)?.startsWith(why), `${validateContainerId(id)}`)
+    t.equal(qualifiedId(id), undefined)
   }
   t.end()
 })

@@ -2,7 +2,7 @@
 // executors.test.ts, which connect as actors.
 
 import t from 'tap'
-import { executorApiErrors, whyNoSocketPath } from '../../src/agent/executors/flags.ts'
+import { executorApiErrors, validateSocketPath } from '../../src/agent/executors/flags.ts'
 import { clusterTokens, webTokens } from '../../src/agent/executors/tokens.ts'
 import { exitedWith } from '../../src/agent/machine/processes/wait-status.ts'
 import { HttpExecutor, uuid } from './http-executor.ts'
@@ -237,8 +237,8 @@ t.test('flags for executors over HTTP that do not go together are named', t => {
     t.equal(errors.length, error ? 1 : 0, JSON.stringify(more))
     if (error) t.match(errors[0], error)
   }
-  t.equal(whyNoSocketPath('x'.repeat(107)), undefined)
-  t.match(whyNoSocketPath('ü'.repeat(54)), /^it has 108 bytes/)
+  t.equal(validateSocketPath('x'.repeat(107)), undefined)
+  t.match(validateSocketPath('ü'.repeat(54)), /^it has 108 bytes/)
   t.end()
 })
 

@@ -2,11 +2,11 @@
 
 import t from 'tap'
 import {
-  type Arrival,
-  Guests,
-  MAX_GUESTS_OF_ONE,
-  type OwnContainer,
-} from '../../src/agent/api/guests.ts'
+  type LaunchRequest,
+  ApiLaunches,
+  MAX_NESTED_PER_CONTAINER,
+  type ApiContainer,
+} from '../../src/agent/api/api-launches.ts'
 import type { LaunchedProcess } from '../../src/agent/containers/spec/processes.ts'
 import { exitedWith } from '../../src/agent/machine/processes/wait-status.ts'
 import { deferred } from '../../src/base/deferred.ts'
@@ -15,8 +15,8 @@ const settled = () => new Promise(resolve => setImmediate(resolve))
 
 function place() {
   const told: string[] = []
-  const guests = new Guests({ killTree: (pid, signal) => void told.push(`${signal} ${pid}`) })
-  const own = (name: string): OwnContainer => ({
+  const guests = new ApiLaunches({ killTree: (pid, signal) => void told.push(`${signal} ${pid}`) })
+  const own = (name: string): ApiContainer => ({
     containerId: name,
     executor: undefined,
     sandbox: '',
@@ -30,7 +30,7 @@ function place() {
   let pid = 0
   /** A guest whose start, failure and end the test decides. */
   const guest = (
-    more: Partial<Arrival<LaunchedProcess>> = {},
+    more: Partial<LaunchRequest<LaunchedProcess>> = {},
     facts: Partial<LaunchedProcess> = {},
   ) => {
     const exited = deferred<number>()
@@ -166,14 +166,14 @@ t.test('the number of guests has a limit, in one container and in all', async t 
     return end
   }
   const first = await start('0')
-  for (let i = 1; i < MAX_GUESTS_OF_ONE; i++) await start('0')
+  for (let i = 1; i < MAX_NESTED_PER_CONTAINER; i++) await start('0')
   const tooMany = (inOne: number, inAll: number) => ({
     message: `There are too many such programs already: ${inOne} in this container, ${inAll} on this agent.`,
   })
   await t.rejects(start('0', { own: own('more') }), tooMany(64, 64))
   t.strictSame(told, ['forgotten more with its files'])
   for (const host of ['1', '2', '3']) {
-    for (let i = 0; i < MAX_GUESTS_OF_ONE; i++) await start(host)
+    for (let i = 0; i < MAX_NESTED_PER_CONTAINER; i++) await start(host)
   }
   await t.rejects(start('4'), tooMany(0, 256))
   await start(undefined)

@@ -4,7 +4,7 @@ import t from 'tap'
 import { ProcessIoStream } from '../../src/agent/api/process-io.ts'
 import { SharedOutput } from '../../src/agent/api/shared-output.ts'
 import { Tail } from '../../src/agent/api/tail.ts'
-import { give } from '../../src/agent/api/typed.ts'
+import { forwardInput } from '../../src/agent/api/terminal-input.ts'
 import type { Input, Output, Outputs } from '../../src/agent/containers/spec/program-io.ts'
 import { deferred } from '../../src/base/deferred.ts'
 import { RecordDecoder } from '../../src/base/record-io.ts'
@@ -188,10 +188,11 @@ t.test('input for a program that people talk to', async t => {
     type: 'DATA',
     data: { type, ...(text !== undefined && { data: btoa(text) }) },
   })
-  await give(data('STDIN', 'ls'), input)
-  for (const size of [window(1, 1), window(0, 1), window(1, 65_536)]) await give(size, input)
-  await give({ type: 'CONTROL', control: { type: 'HEARTBEAT' } }, input)
-  await give(data('STDIN'), input)
+  await forwardInput(data('STDIN', 'ls'), input)
+  for (const size of [window(1, 1), window(0, 1), window(1, 65_536)])
+    await forwardInput(size, input)
+  await forwardInput({ type: 'CONTROL', control: { type: 'HEARTBEAT' } }, input)
+  await forwardInput(data('STDIN'), input)
   t.strictSame(told, ['ls', { rows: 1, columns: 1 }, 'the end'])
-  await t.rejects(give(data('STDOUT', 'x'), input), /Expecting data of STDIN/)
+  await t.rejects(forwardInput(data('STDOUT', 'x'), input), /Expecting data of STDIN/)
 })

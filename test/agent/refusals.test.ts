@@ -1,7 +1,11 @@
 // Which tasks an agent refuses, and in which words.
 
 import t, { type Test } from 'tap'
-import { type RefusalContext, whyGroupRefused, whyRefused } from '../../src/agent/tasks/refusals.ts'
+import {
+  type RefusalContext,
+  validateTaskGroup,
+  whyRefused,
+} from '../../src/agent/tasks/refusals.ts'
 import type { CommandInfo } from '../../src/messages/command.ts'
 import type { ContainerInfo } from '../../src/messages/container.ts'
 import type { ExecutorInfo, TaskInfo } from '../../src/messages/task.ts'
@@ -180,7 +184,7 @@ t.test('a group runs as a whole or not at all', t => {
   ]
   for (const [name, executor, tasks, message] of cases) {
     const all = tasks.map(task => ({ ...task, executor }))
-    const why = whyGroupRefused(executor, all, context)
+    const why = validateTaskGroup(executor, all, context)
     if (message) t.match(why, { message }, name)
     else t.equal(why, undefined, name)
   }

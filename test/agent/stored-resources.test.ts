@@ -3,7 +3,7 @@
 import t from 'tap'
 import { toLine } from '../../src/agent/checkpoint/lines.ts'
 import type { VolumeFiles } from '../../src/agent/machine/disk/volume-files.ts'
-import { recoverStored, tidyVolumes, withRoom } from '../../src/agent/recover-stored.ts'
+import { recoverStored, recoverVolumes, coverReservations } from '../../src/agent/recover-stored.ts'
 import { collectingLogger } from '../../src/base/log.ts'
 import { MemoryCheckpoints } from '../../src/sim/memory-checkpoints.ts'
 import {
@@ -13,7 +13,7 @@ import {
   whyNoVolume,
 } from '../../src/agent/machine/disk/volume-paths.ts'
 import {
-  layOver,
+  overlay,
   plainOf,
   StoredResources,
   volumesByPath,
@@ -51,14 +51,14 @@ const of = (...all: readonly Resource[]) => Resources.of(all)
 
 t.test("stored reservations and volumes are a part of the machine's resources", t => {
   const base = parseResources('cpus:4;disk:100')
-  const { total, missing } = layOver(base, of(reserved('cpus', 1), volume('v', 40)))
+  const { total, missing } = overlay(base, of(reserved('cpus', 1), volume('v', 40)))
   t.strictSame(missing, [])
   t.ok(
     total.equals(
       of(...parseResources('cpus:3;disk:60').list(), reserved('cpus', 1), volume('v', 40)),
     ),
   )
-  const over = layOver(base, of(reserved('cpus', 5), reserved('mem', 1), volume('v', 100)))
+  const over = overlay(base, of(reserved('cpus', 5), reserved('mem', 1), volume('v', 100)))
   t.strictSame(
     over.missing.map(({ name }) => name),
     ['cpus', 'mem'],
@@ -70,11 +70,11 @@ t.test("stored reservations and volumes are a part of the machine's resources", 
 t.test('a whole disk is taken whole, whatever its size is now', t => {
   const base = of(disk(90, mount('/a')), disk(70, mount('/b')))
   const stored = volume('v', 100, mount('/a'))
-  const { total, missing } = layOver(base, of(stored))
+  const { total, missing } = overlay(base, of(stored))
   t.strictSame(missing, [])
   t.ok(total.equals(of(disk(70, mount('/b')), stored)), describe(total))
-  t.strictSame(layOver(base, of(volume('v', 100, mount('/c')))).missing.length, 1)
-  const both = layOver(base, of(stored, volume('w', 80, mount('/a'))))
+  t.strictSame(overlay(base, of(volume('v', 100, mount('/c')))).missing.length, 1)
+  const both = overlay(base, of(stored, volume('w', 80, mount('/a'))))
   t.equal(both.missing.length, 1, 'it is taken once')
   t.end()
 })
@@ -192,7 +192,11 @@ t.test('volumes that an agent can keep, and where', t => {
 t.test('an agent has to have room for its stored reservations', t => {
   const log = collectingLogger()
   const room = (given: string, detected: string[], ...list: readonly Resource[]) =>
-    withRoom({ workDir: '/w', resources: parseResources(given).list(), detected }, list, log)
+    coverReservations(
+      { workDir: '/w', resources: parseResources(given).list(), detected },
+      list,
+      log,
+    )
   const plain = parseResources('cpus:2').list()
   t.strictSame(room('cpus:2', []), plain)
   t.strictSame(room('cpus:2', [], reserved('cpus', 2)), plain)
@@ -240,7 +244,7 @@ t.test('data that an earlier agent began to delete goes, and lost data is named'
       if (its!.persistence!.id === 'lost') throw new Error('there is no data')
     },
   }
-  const left = await tidyVolumes(
+  const left = await recoverVolumes(
     {
       agent_id: 'S0',
       operations: [],

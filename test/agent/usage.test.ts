@@ -3,10 +3,10 @@
 import t from 'tap'
 import { Actor } from '../../src/actors/actor.ts'
 import { pid } from '../../src/actors/pid.ts'
-import { UsageWatch } from '../../src/agent/api/usage-watch.ts'
+import { UsageSampler } from '../../src/agent/api/usage-sampler.ts'
 import type { Processes } from '../../src/agent/containers/spec/processes.ts'
 import type { ContainerStatistics } from '../../src/agent/containers/spec/usage.ts'
-import { TaskUse, thin } from '../../src/agent/state/task-use.ts'
+import { UsageHistory, downsample } from '../../src/agent/state/usage-history.ts'
 import { taskRecord } from '../../src/agent/state/task-record.ts'
 import { seconds } from '../../src/base/duration.ts'
 import { AgentUsage, type UsageSample } from '../../src/messages/usage.ts'
@@ -18,7 +18,7 @@ import { AGENT, AWARE, command, custom, EXECUTOR, scene } from './world.ts'
 const MB = 2 ** 20
 
 t.test('cores are the processor time between two readings', async t => {
-  const use = new TaskUse(100)
+  const use = new UsageHistory(100)
   use.read({ time: 110, cpuSeconds: 5, memBytes: 7 })
   t.equal(use.cpus, 0.5, 'since its start')
   use.read({ time: 110.1, cpuSeconds: 5.1, memBytes: 9 })
@@ -40,7 +40,7 @@ t.test('old samples are joined to minutes, and forgotten after an hour', async t
   const begin = 6_000
   for (let time = begin + 10; time <= begin + 7_200; time += 10) {
     samples.push({ time, cpus_used: time % 20 === 0 ? 1 : 3, mem_used: time })
-    thin(samples, time)
+    downsample(samples, time)
   }
   const end = begin + 7_200
   const [fine, coarse] = [
@@ -111,7 +111,7 @@ t.test('the agent tells what its tasks use, and used', async t => {
 })
 
 t.test('rates need half a second, and samples something new', t => {
-  const use = new TaskUse(100)
+  const use = new UsageHistory(100)
   use.read({ time: 100.5, cpuSeconds: 1, memBytes: 5 })
   t.strictSame([use.cpus, use.memBytes], [2, 5])
   use.read({ time: 100.75, cpuSeconds: 2, memBytes: 3 })
@@ -127,7 +127,7 @@ t.test('rates need half a second, and samples something new', t => {
   use.read({ time: 101, cpuSeconds: 9, memBytes: 1 })
   use.sample()
   t.equal(use.samples.length, 2)
-  const idle = new TaskUse(100)
+  const idle = new UsageHistory(100)
   idle.sample()
   t.strictSame(idle.samples, [{ time: 100, cpus_used: 0, mem_used: 0 }], 'the first is made anyway')
   t.end()
@@ -140,7 +140,7 @@ t.test('samples of one minute are joined by their length', t => {
     mem_used,
   })
   const thinned = (samples: UsageSample[], now: number) => {
-    thin(samples, now)
+    downsample(samples, now)
     return samples
   }
   const first = [at(600, 1), at(610, 4), at(640, 2, 9), at(650, 1)]
@@ -225,7 +225,7 @@ t.test('the last minutes of tasks that have ended are kept for an hour', async t
   const clock = new VirtualClock()
   const processes = { usage: () => ({ mem_rss_bytes: 5 }) }
   const actor = { clock, delay: (ms: number, act: () => void) => clock.delay(ms, act) }
-  const watch = new UsageWatch({ actor, options: { processes }, state } as never)
+  const watch = new UsageSampler({ actor, options: { processes }, state } as never)
   watch.begin()
   const one = state.addFramework('F1', AWARE)
   const run = (id: string) => add(one, id).tasks.set(id, taskRecord(command(id, 'x'), AWARE))
@@ -267,7 +267,7 @@ t.test('readings take a small part of the time, and leave others their turn', as
     return clock.delay(ms, act)
   }
   const made = (processes: Partial<Processes>) =>
-    new UsageWatch({ actor: { clock: slow, delay }, options: { processes }, state } as never)
+    new UsageSampler({ actor: { clock: slow, delay }, options: { processes }, state } as never)
   made({ usage }).begin()
   await clock.advance(seconds(20))
   t.strictSame(pauses.splice(0), [seconds(10), ...Array.from({ length: 30 }, () => 0), seconds(30)])

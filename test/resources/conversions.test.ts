@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { OfferOperation } from '../../src/messages/operation.ts'
 import type { ReservationInfo, Resource } from '../../src/messages/resource.ts'
-import { layOver } from '../../src/agent/state/stored-resources.ts'
+import { overlay } from '../../src/agent/state/stored-resources.ts'
 import {
   applied,
   convert,
@@ -104,7 +104,7 @@ t.test('whatever is reserved and made into volumes, nothing is lost or doubled',
         total = after(total, operation)
         back.unshift(undo)
         t.strictSame(new Map(total.scalars()), new Map(MACHINE.scalars()))
-        const { total: rebuilt } = layOver(MACHINE, toBeStored(total))
+        const { total: rebuilt } = overlay(MACHINE, toBeStored(total))
         if (!rebuilt.equals(total)) throw new Error(`${describe(rebuilt)} is ${describe(total)}`)
       }
       for (const undo of back) total = after(total, undo)

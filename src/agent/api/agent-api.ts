@@ -9,10 +9,10 @@ import { answer, readBody, TYPES } from '../../messages/v1/exchange.ts'
 import type { Image } from '../../messages/volume.ts'
 import type { AgentContext } from '../context.ts'
 import type { ContainerCalls } from './container-calls.ts'
-import { whyNoName } from './container-names.ts'
+import { validateContainerId } from './container-names.ts'
 import { type Media, mediaOf, streamHeaders } from './media.ts'
 import { listContainers, refreshUsage } from './monitor.ts'
-import { type ProcessFacts, readingCall } from './reading-calls.ts'
+import { type ProcessInfo, infoCall } from './info-calls.ts'
 
 /** Calls with a streaming response. */
 const STREAMED: readonly AgentCall['type'][] = [
@@ -21,23 +21,23 @@ const STREAMED: readonly AgentCall['type'][] = [
 ]
 
 /** Why the container id of a call is invalid. The id is in the field that is named after the call's type. */
-function whyMisnamed(call: AgentCall): string | undefined {
+function containerIdError(call: AgentCall): string | undefined {
   const field = call.type.toLowerCase()
   const body = (call as unknown as Record<string, { container_id?: ContainerID } | undefined>)[
     field
   ]
-  const why = body?.container_id && whyNoName(body.container_id)
+  const why = body?.container_id && validateContainerId(body.container_id)
   return why && `Failed to validate agent::Call: '${field}.container_id' is invalid: ${why}`
 }
 
 export class AgentApi {
   readonly #a: AgentContext
-  readonly #facts: ProcessFacts
+  readonly #processInfo: ProcessInfo
   readonly #containers: ContainerCalls
 
-  constructor(a: AgentContext, facts: ProcessFacts, containers: ContainerCalls) {
+  constructor(a: AgentContext, facts: ProcessInfo, containers: ContainerCalls) {
     this.#a = a
-    this.#facts = facts
+    this.#processInfo = facts
     this.#containers = containers
   }
 
@@ -63,17 +63,17 @@ export class AgentApi {
     const found = read(body)
     if ('refusal' in found) return found.refusal
     const call = found.value
-    const misnamed = whyMisnamed(call)
-    if (misnamed !== undefined) return text(400, misnamed)
+    const idError = containerIdError(call)
+    if (idError !== undefined) return text(400, idError)
     if (media.wantsStream && !STREAMED.includes(call.type)) {
       return text(406, `Streaming response is not supported for ${call.type} call`)
     }
-    const said = await this.#answer(call, media)
-    return 'type' in said ? answer(agentResponse, media.answer, said) : said
+    const result = await this.#dispatch(call, media)
+    return 'type' in result ? answer(agentResponse, media.answer, result) : result
   }
 
   /** Returns a message for the caller to encode, or else a complete HTTP response. */
-  #answer(call: AgentCall, media: Media): HttpResponse | Answer | Promise<HttpResponse | Answer> {
+  #dispatch(call: AgentCall, media: Media): HttpResponse | Answer | Promise<HttpResponse | Answer> {
     const containers = this.#containers
     const { type } = call
     switch (type) {
@@ -115,7 +115,7 @@ export class AgentApi {
       case 'PRUNE_IMAGES':
         return this.#pruneImages(call.prune_images?.excluded_images ?? [])
       default:
-        return readingCall(this.#a, this.#facts, call)
+        return infoCall(this.#a, this.#processInfo, call)
     }
   }
 
@@ -143,8 +143,8 @@ export class AgentApi {
     { answer: form }: Media,
   ): HttpResponse {
     const body = (end: ContainerEnd): string | Uint8Array => {
-      const said = { type, [type.toLowerCase()]: end }
-      return form === 'json' ? agentResponse.toJson(said) : agentResponse.toProtobuf(said)
+      const result = { type, [type.toLowerCase()]: end }
+      return form === 'json' ? agentResponse.toJson(result) : agentResponse.toProtobuf(result)
     }
     const response = this.#containers.wait(id, body)
     return response.stream ? { ...response, headers: { 'content-type': TYPES[form] } } : response

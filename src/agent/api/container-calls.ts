@@ -12,12 +12,17 @@ import { type Input, MAX_WINDOW, type Output, type Outputs } from '../containers
 import { commandLine, type Environment } from '../containers/spec/environment.ts'
 import type { JoinSpec, LaunchedProcess } from '../containers/spec/processes.ts'
 import { environmentOf } from '../tasks/executor-containers.ts'
-import { chainOf, findContainer, type FoundContainer, idOf } from './container-names.ts'
+import { qualifiedId, findContainer, type FoundContainer, idOf } from './container-names.ts'
 import { filesOf } from './files.ts'
-import { give, isWindow, ofTerminal } from './typed.ts'
-import { type Arrival, Guests } from './guests.ts'
+import { forwardInput, isValidWindow, terminalInput } from './terminal-input.ts'
+import { type LaunchRequest, ApiLaunches } from './api-launches.ts'
 import type { Listed } from './monitor.ts'
-import { launchOwn, makeOwn, wantsOwn, whyNoOwn } from './own-containers.ts'
+import {
+  launchNested,
+  describeNested,
+  needsContainer,
+  validateNestedLaunch,
+} from './nested-containers.ts'
 import { ProcessIoStream } from './process-io.ts'
 import { SharedOutput } from './shared-output.ts'
 import { StandaloneContainers } from './standalone.ts'
@@ -25,11 +30,11 @@ import { Tail } from './tail.ts'
 
 const OK: HttpResponse = { status: 200 }
 const notFound = (id: ContainerID): HttpResponse =>
-  text(404, `Container ${said(id)} cannot be found`)
+  text(404, `Container ${formatId(id)} cannot be found`)
 
 /** The id as Mesos prints it. */
-function said({ value, parent }: ContainerID): string {
-  return parent ? `${said(parent)}.${value}` : value
+function formatId({ value, parent }: ContainerID): string {
+  return parent ? `${formatId(parent)}.${value}` : value
 }
 
 /**
@@ -40,7 +45,7 @@ const NESTED = `cd "$MESOS_SANDBOX" && mkdir -p "containers/$1" && cd "container
 shift
 exec "$@" >>stdout 2>>stderr`
 
-const USUAL_WINDOW = { rows: 24, columns: 80 }
+const DEFAULT_WINDOW = { rows: 24, columns: 80 }
 const SIGNALS = { 9: 'SIGKILL', 15: 'SIGTERM' } as const
 /** The longest record of input. */
 const MAX_RECORD_BYTES = 1024 * 1024
@@ -55,26 +60,26 @@ export interface Session {
 
 export class ContainerCalls {
   readonly #a: AgentContext
-  readonly #guests: Guests
+  readonly #launched: ApiLaunches
   readonly #standalone: StandaloneContainers
   /** The output of the sessions that run, by the names of their containers. */
   readonly #sessions = new Map<string, SharedOutput>()
 
   constructor(a: AgentContext) {
     this.#a = a
-    this.#guests = new Guests(a.options.processes)
+    this.#launched = new ApiLaunches(a.options.processes)
     this.#standalone = new StandaloneContainers(a)
-    for (const [name, arrival] of this.#standalone.recovered()) {
-      void this.#guests.start(name, arrival)
+    for (const [name, spec] of this.#standalone.recovered()) {
+      void this.#launched.start(name, spec)
     }
   }
 
   /** Starts a program in its parent, in a directory of the parent's sandbox; or a container of its own, if the call asks for more. */
   async launch(launch: Launch): Promise<HttpResponse> {
     const { container_id: id, command } = launch
-    const chain = chainOf(id)
-    if (chain !== undefined && this.#guests.has(chain)) return { status: 202 }
-    if (wantsOwn(launch)) return this.#launchOwn(launch)
+    const chain = qualifiedId(id)
+    if (chain !== undefined && this.#launched.has(chain)) return { status: 202 }
+    if (needsContainer(launch)) return this.#launchNested(launch)
     const { argv } = commandLine(command)
     const inside = { argv: ['/bin/sh', '-c', NESTED, 'sh', id.value, ...argv] as const }
     const started = await this.#join(id, command, inside)
@@ -92,26 +97,26 @@ export class ContainerCalls {
     const { actor, state } = this.#a
     const standalone = this.#standalone
     const { container_id: id } = launch
-    if (this.#guests.isLive(id.value) || findContainer(state, id)) return { status: 202 }
+    if (this.#launched.isLive(id.value) || findContainer(state, id)) return { status: 202 }
     const why = standalone.whyNot(launch)
     if (why !== undefined) return text(400, `${why}\n`)
     if (state.agentId === undefined) {
       return text(503, 'The agent has not registered with a master yet; try again when it has\n')
     }
-    this.#guests.forget(id.value, false)
+    this.#launched.forget(id.value, false)
     const started = await this.#start(id, standalone.arrival(launch, actor.random.uuid()))
     return 'status' in started ? started : OK
   }
 
-  async #launchOwn(launch: Launch): Promise<HttpResponse> {
+  async #launchNested(launch: Launch): Promise<HttpResponse> {
     const { container_id: id } = launch
     const parent = this.#parentOf(id)
     if ('status' in parent) return parent
-    const why = whyNoOwn(this.#a, launch, parent)
+    const why = validateNestedLaunch(this.#a, launch, parent)
     if (why !== undefined) return text(400, `${why}\n`)
-    const container = makeOwn(this.#a, launch, parent)
+    const container = describeNested(this.#a, launch, parent)
     const environment = this.#environmentIn(parent)
-    const begin = () => launchOwn(this.#a, container, { launch, parent, environment })
+    const begin = () => launchNested(this.#a, container, { launch, parent, environment })
     const started = await this.#start(id, { host: parent.containerId, own: container, begin })
     return 'status' in started ? started : OK
   }
@@ -131,7 +136,7 @@ export class ContainerCalls {
     container,
   }: Launch): Promise<Session | HttpResponse> {
     const tty = container?.tty_info
-    const size = tty?.window_size ?? USUAL_WINDOW
+    const size = tty?.window_size ?? DEFAULT_WINDOW
     const others = Object.keys(container ?? {}).filter(key => key !== 'type' && key !== 'tty_info')
     if (others.length > 0) {
       return text(
@@ -139,14 +144,14 @@ export class ContainerCalls {
         `'container.${others[0]}' is not supported for a session, which runs in its parent container\n`,
       )
     }
-    if (!isWindow(size))
+    if (!isValidWindow(size))
       return text(400, `A terminal must have 1 to ${MAX_WINDOW} rows and columns\n`)
     const program = { ...commandLine(command), ...(tty && { terminal: size }) }
     const started = await this.#join(id, command, program)
     if ('status' in started) return started
-    const chain = chainOf(id)!
-    const kill = (): void => void this.#guests.kill(chain, 'SIGKILL')
-    const ended = this.#guests.wait(chain)!
+    const chain = qualifiedId(id)!
+    const kill = (): void => void this.#launched.kill(chain, 'SIGKILL')
+    const ended = this.#launched.wait(chain)!
     const output = new SharedOutput(untilEnd(started.output, ended))
     this.#sessions.set(chain, output)
     const over = (): void => void this.#sessions.delete(chain)
@@ -162,9 +167,9 @@ export class ContainerCalls {
     const { actor, options } = this.#a
     const parent = this.#parentOf(id)
     if ('status' in parent) return parent
-    const wrong = whyNoCommand(command)
-    if (wrong !== undefined)
-      return text(400, `Container ${said(id)} cannot be launched: ${wrong}\n`)
+    const problem = commandError(command)
+    if (problem !== undefined)
+      return text(400, `Container ${formatId(id)} cannot be launched: ${problem}\n`)
     const { containerId, sandbox } = parent
     const its = this.#environmentIn(parent)
     const env = { ...its, MESOS_DIRECTORY: sandbox, MESOS_SANDBOX: sandbox }
@@ -185,17 +190,17 @@ export class ContainerCalls {
     const { parent: named } = id
     const parent = this.#find(named!)
     if (parent) return parent
-    return text(400, `Parent container ${said(named!)} does not exist`)
+    return text(400, `Parent container ${formatId(named!)} does not exist`)
   }
 
   async #start<T extends LaunchedProcess>(
     id: ContainerID,
-    arrival: Arrival<T>,
+    spec: LaunchRequest<T>,
   ): Promise<T | HttpResponse> {
-    const chain = chainOf(id)!
-    if (this.#guests.has(chain)) return text(400, `Container ${said(id)} already exists\n`)
+    const chain = qualifiedId(id)!
+    if (this.#launched.has(chain)) return text(400, `Container ${formatId(id)} already exists\n`)
     try {
-      return await this.#guests.start(chain, arrival)
+      return await this.#launched.start(chain, spec)
     } catch (error) {
       if (error instanceof UserError) return text(400, `${error.message}\n`)
       throw error
@@ -203,25 +208,25 @@ export class ContainerCalls {
   }
 
   #find(id: ContainerID): FoundContainer | undefined {
-    return findContainer(this.#a.state, id) ?? this.#guests.container(chainOf(id) ?? '')
+    return findContainer(this.#a.state, id) ?? this.#launched.container(qualifiedId(id) ?? '')
   }
 
   /** Containers that were launched by calls, for a list of all. */
   *others(): IterableIterator<Listed> {
-    for (const [name, { containerId }, pid] of this.#guests.containers()) {
+    for (const [name, { containerId }, pid] of this.#launched.containers()) {
       yield { containerId, named: idOf(name), pid }
     }
   }
 
   /** Responds when the container has terminated. `answer` builds the body. */
   wait(id: ContainerID, answer: (end: ContainerEnd) => string | Uint8Array): HttpResponse {
-    const ended = this.#guests.wait(chainOf(id) ?? '')
-    if (ended) return later(async () => answer(await ended))
+    const ended = this.#launched.wait(qualifiedId(id) ?? '')
+    if (ended) return deferredResponse(async () => answer(await ended))
     const found = findContainer(this.#a.state, id)
     if (!found) return notFound(id)
     // Only schedulers receive the exit status of tasks and executors.
-    return later(async hasLeft => {
-      while (!hasLeft() && this.#isLive(id, found)) await this.#pause()
+    return deferredResponse(async isDisconnected => {
+      while (!isDisconnected() && this.#isLive(id, found)) await this.#pause()
       return answer({})
     })
   }
@@ -229,31 +234,31 @@ export class ContainerCalls {
   kill(id: ContainerID, signal = 9): HttpResponse {
     const name = SIGNALS[signal as keyof typeof SIGNALS]
     if (name === undefined) return text(400, `Signal ${signal} is not supported; use 9 or 15\n`)
-    if (this.#guests.kill(chainOf(id) ?? '', name)) return OK
+    if (this.#launched.kill(qualifiedId(id) ?? '', name)) return OK
     if (!findContainer(this.#a.state, id)) {
-      return text(404, `Container '${said(id)}' cannot be found (or is already killed)`)
+      return text(404, `Container '${formatId(id)}' cannot be found (or is already killed)`)
     }
     return text(
       400,
-      `Container ${said(id)} belongs to a task or executor; kill it through its scheduler\n`,
+      `Container ${formatId(id)} belongs to a task or executor; kill it through its scheduler\n`,
     )
   }
 
   /** Removes an ended container. A standalone container whose end is no longer remembered is still found by its sandbox. */
   async remove(id: ContainerID): Promise<HttpResponse> {
-    const chain = chainOf(id)
+    const chain = qualifiedId(id)
     if (chain === undefined) return notFound(id)
-    if (this.#guests.isLive(chain) || findContainer(this.#a.state, id)) {
-      return text(500, `Container ${said(id)} is still running\n`)
+    if (this.#launched.isLive(chain) || findContainer(this.#a.state, id)) {
+      return text(500, `Container ${formatId(id)} is still running\n`)
     }
-    const isKnown = this.#guests.has(chain)
-    this.#guests.forget(chain, id.parent !== undefined)
+    const isKnown = this.#launched.has(chain)
+    this.#launched.forget(chain, id.parent !== undefined)
     if (id.parent) return isKnown ? OK : notFound(id)
     const how = await this.#standalone.remove(id.value)
     if (how === 'failed') {
       return text(
         500,
-        `Failed to remove the sandbox of container ${said(id)}; see the agent's log\n`,
+        `Failed to remove the sandbox of container ${formatId(id)}; see the agent's log\n`,
       )
     }
     return how === 'removed' ? OK : notFound(id)
@@ -261,16 +266,16 @@ export class ContainerCalls {
 
   /** Streams the container's output from now on. */
   attachOutput(id: ContainerID, form: Form): HttpResponse {
-    const session = this.#sessions.get(chainOf(id) ?? '')?.follow()
+    const session = this.#sessions.get(qualifiedId(id) ?? '')?.follow()
     if (session) {
       const { clock: its } = this.#a.actor
       return { status: 200, stream: new ProcessIoStream(session, its, () => session.end(), form) }
     }
     const found = this.#find(id)
-    if (!found && this.#guests.isLive(chainOf(id) ?? '')) {
+    if (!found && this.#launched.isLive(qualifiedId(id) ?? '')) {
       return text(
         400,
-        `Cannot attach to the output of container ${said(id)}: it goes to the launching session or to files\n`,
+        `Cannot attach to the output of container ${formatId(id)}: it goes to the launching session or to files\n`,
       )
     }
     if (!found) return notFound(id)
@@ -297,7 +302,7 @@ export class ContainerCalls {
     let input: Input | undefined
     let isLive = (): boolean => true
     try {
-      for await (const piece of untilGone(pieces)) {
+      for await (const piece of untilDisconnect(pieces)) {
         for (const record of decoder.take(piece)) {
           const call = parse(record)
           if ('refusal' in call) return call.refusal
@@ -305,7 +310,7 @@ export class ContainerCalls {
           if ((attach.type === 'CONTAINER_ID') === (input !== undefined)) {
             return text(400, 'Expecting exactly one container id, as the first record\n')
           }
-          if (attach.type === 'PROCESS_IO') await give(attach.process_io, input!)
+          if (attach.type === 'PROCESS_IO') await forwardInput(attach.process_io, input!)
           else {
             const found = this.#inputOf(attach.container_id)
             if ('status' in found) return found
@@ -324,17 +329,17 @@ export class ContainerCalls {
   }
 
   #inputOf(id: ContainerID): HttpResponse | { input: Input; isLive: () => boolean } {
-    const chain = chainOf(id) ?? ''
-    const guests = this.#guests.input(chain)
-    if (guests) return { input: guests, isLive: () => this.#guests.isLive(chain) }
+    const chain = qualifiedId(id) ?? ''
+    const launchedInput = this.#launched.input(chain)
+    if (launchedInput) return { input: launchedInput, isLive: () => this.#launched.isLive(chain) }
     const found = this.#find(id)
     if (!found) return notFound(id)
     const input = found.info?.tty_info && this.#a.options.processes.input?.(found.containerId)
     if (!input) {
-      return text(400, `Container ${said(id)} has no terminal, so it accepts no input\n`)
+      return text(400, `Container ${formatId(id)} has no terminal, so it accepts no input\n`)
     }
     const { clock } = this.#a.actor
-    return { input: ofTerminal(input, clock), isLive: () => this.#isLive(id, found) }
+    return { input: terminalInput(input, clock), isLive: () => this.#isLive(id, found) }
   }
 
   #isLive(id: ContainerID, { containerId }: FoundContainer): boolean {
@@ -342,11 +347,11 @@ export class ContainerCalls {
   }
 
   #pause(): Promise<void> {
-    return new Promise(resolve => this.#a.actor.clock.delay(PAUSE_MS, resolve))
+    return new Promise(resolve => this.#a.actor.clock.delay(POLL_MS, resolve))
   }
 }
 
-const PAUSE_MS = 250
+const POLL_MS = 250
 
 /** Yields the output, and ends only when the program has ended: a program may close its output and run on. */
 async function* untilEnd(output: Outputs, ended: Promise<unknown>): AsyncGenerator<Output> {
@@ -355,7 +360,7 @@ async function* untilEnd(output: Outputs, ended: Promise<unknown>): AsyncGenerat
 }
 
 /** Yields the pieces, and ends without an error if the client disconnects. */
-async function* untilGone(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* untilDisconnect(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   try {
     yield* pieces
   } catch {
@@ -367,15 +372,17 @@ async function* untilGone(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uin
  * A response whose headers are sent immediately. `make` builds the body, and can check whether the
  * client has disconnected.
  */
-function later(make: (hasLeft: () => boolean) => Promise<string | Uint8Array>): HttpResponse {
-  let hasLeft = false
+function deferredResponse(
+  make: (isDisconnected: () => boolean) => Promise<string | Uint8Array>,
+): HttpResponse {
+  let isDisconnected = false
   const body = (async function* (): AsyncGenerator<string | Uint8Array> {
-    yield await make(() => hasLeft)
+    yield await make(() => isDisconnected)
   })()
   const iterator: AsyncIterator<string | Uint8Array> = {
     next: () => body.next(),
     return: () => {
-      hasLeft = true
+      isDisconnected = true
       return body.return(undefined)
     },
   }
@@ -383,7 +390,7 @@ function later(make: (hasLeft: () => boolean) => Promise<string | Uint8Array>): 
   return { status: 200, stream }
 }
 
-function whyNoCommand({ value, arguments: args, user, uris, environment }: CommandInfo) {
+function commandError({ value, arguments: args, user, uris, environment }: CommandInfo) {
   if ((value ?? '') === '') return 'its command is empty'
   if ([value, ...(args ?? [])].some(each => each?.includes('\0')))
     return 'its command contains a NUL character'

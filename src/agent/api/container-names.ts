@@ -16,17 +16,17 @@ const ID = new RegExp(`^[\\w-]{1,${MAX_ID}}$`)
 export const NO_FRAMEWORK: FrameworkInfo = { name: '', user: '' }
 
 /** Validates a container id. Returns an error message, or undefined. */
-export function whyNoName(id: ContainerID): string | undefined {
+export function validateContainerId(id: ContainerID): string | undefined {
   let at = ''
   for (let part: ContainerID | undefined = id; part; part = part.parent) {
-    const why = whyNoId(part.value)
+    const why = validateIdValue(part.value)
     if (why !== undefined) return at + why
     at += "'ContainerID.parent' is invalid: "
   }
   return undefined
 }
 
-function whyNoId(id: string): string | undefined {
+function validateIdValue(id: string): string | undefined {
   if (ID.test(id)) return undefined
   if (id === '') return 'ID must not be empty'
   return /^[\w-]+$/.test(id)
@@ -38,7 +38,7 @@ function whyNoId(id: string): string | undefined {
  * The name of a container as one text: the ids of its parents and its own. Undefined if an id is malformed, or there are too many
  * parents.
  */
-export function chainOf(id: ContainerID): string | undefined {
+export function qualifiedId(id: ContainerID): string | undefined {
   const ids: string[] = []
   for (let at: ContainerID | undefined = id; at; at = at.parent) {
     if (!ID.test(at.value) || ids.length === MAX_DEPTH) return undefined
@@ -47,7 +47,7 @@ export function chainOf(id: ContainerID): string | undefined {
   return ids.join('.')
 }
 
-/** The reverse of `chainOf`. */
+/** The reverse of `qualifiedId`. */
 export function idOf(chain: string): ContainerID {
   const [first = '', ...below] = chain.split('.')
   return below.reduce<ContainerID>((parent, value) => ({ value, parent }), { value: first })

@@ -20,7 +20,7 @@ import {
   subscribe,
   type SubscribeCall,
 } from '../tasks/executor-calls.ts'
-import { whyInvalid } from '../tasks/invalid-calls.ts'
+import { validateCall } from '../tasks/invalid-calls.ts'
 
 /** Heartbeat interval, the same as in Mesos' agent. */
 const HEARTBEAT_MS = minutes(30)
@@ -31,15 +31,15 @@ export async function executorApi(a: AgentContext, request: HttpRequest): Promis
   const read = readCall(request, executorCall, 'Executor::Call')
   if ('refusal' in read) return read.refusal
   const call = read.value
-  const why = whyInvalid(call)
+  const why = validateCall(call)
   if (why !== undefined) {
     a.metrics.count('invalid_status_updates')
     return text(400, `Failed to validate Executor::Call: ${why}`)
   }
   const executor = callerOf(a, call)
   if (typeof executor === 'string') return text(400, executor)
-  const stranger = whyStranger(a, request, executor)
-  if (stranger) return stranger
+  const unauthenticated = authenticationError(a, request, executor)
+  if (unauthenticated) return unauthenticated
   if (executor.kind !== 'custom')
     return text(403, 'This executor is built in and cannot connect over HTTP')
   if (call.type === 'SUBSCRIBE') {
@@ -53,7 +53,7 @@ export async function executorApi(a: AgentContext, request: HttpRequest): Promis
     return stream(a, executor, call, form)
   }
   if (executor.state === 'REGISTERING') return text(403, 'Executor is not subscribed')
-  follow(a, serveCall(a, executor, call))
+  continueInActor(a, serveCall(a, executor, call))
   return ACCEPTED
 }
 
@@ -66,7 +66,7 @@ function stream(
   const connection = new StreamConnection(a.actor, form, () => {
     if (executor.connection === connection) return connectionLost(a, executor)
   })
-  if (maySubscribe(a, executor, call)) follow(a, subscribe(a, executor, call, connection))
+  if (maySubscribe(a, executor, call)) continueInActor(a, subscribe(a, executor, call, connection))
   else {
     connection.tell({ type: 'SHUTDOWN' })
     connection.close()
@@ -114,12 +114,12 @@ class StreamConnection implements ExecutorConnection {
  * Continues the work after the response has been sent. If the work fails, the actor fails, as in
  * any of its turns.
  */
-function follow(a: AgentContext, work: Promise<void> | void): void {
+function continueInActor(a: AgentContext, work: Promise<void> | void): void {
   if (work) a.actor.dispatch(() => work)
 }
 
 /** The error response for a caller that does not authenticate as the executor, if tokens are required. */
-function whyStranger(
+function authenticationError(
   { actor, options: { executorTokens: tokens } }: AgentContext,
   { headers }: HttpRequest,
   { framework, id, containerId }: AgentExecutor,

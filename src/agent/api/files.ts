@@ -66,11 +66,11 @@ export class FilesActor extends Actor implements FileAttachments {
   }
 
   attach(path: string, name: string): void {
-    this.dispatch(() => this.#attached.set(tidy(name), path))
+    this.dispatch(() => this.#attached.set(normalizePath(name), path))
   }
 
   detach(name: string): void {
-    this.dispatch(() => this.#attached.delete(tidy(name)))
+    this.dispatch(() => this.#attached.delete(normalizePath(name)))
   }
 
   protected override initialize(): void {
@@ -91,7 +91,7 @@ export class FilesActor extends Actor implements FileAttachments {
     if (found.status.kind !== 'directory') return { ok: true, files: [] }
     const listing = await this.#guarded(this.#files.list(found.path))
     if (!listing.ok) return listing
-    const base = tidy(path)
+    const base = normalizePath(path)
     const own = this.#attachedIn(base)
     const names = [...new Set([...listing.value, ...own.keys()])].sort()
     const entries = await this.resume(
@@ -122,10 +122,10 @@ export class FilesActor extends Actor implements FileAttachments {
     if (found.status.kind === 'directory') return failure('BAD_REQUEST', IS_DIRECTORY)
     const total = found.status.sizeBytes
     if (offset === -1) return { ok: true, offset: total, data: '', total }
-    const wanted = length === undefined || length === -1 ? total - offset : length
-    const most = Math.min(Math.max(0, wanted), Math.max(0, total - offset), MAX_READ_BYTES)
-    if (most === 0) return { ok: true, offset, data: '', total }
-    const bytes = await this.#guarded(this.#files.read(found.path, offset, most))
+    const requested = length === undefined || length === -1 ? total - offset : length
+    const size = Math.min(Math.max(0, requested), Math.max(0, total - offset), MAX_READ_BYTES)
+    if (size === 0) return { ok: true, offset, data: '', total }
+    const bytes = await this.#guarded(this.#files.read(found.path, offset, size))
     if (!bytes.ok) return bytes
     const { buffer, byteOffset, byteLength } = bytes.value
     const data =
@@ -139,7 +139,7 @@ export class FilesActor extends Actor implements FileAttachments {
   async #find(path: string): Promise<Found | Failure> {
     // The system's error for such a path would be unclear.
     if (path.includes('\0')) return failure('BAD_REQUEST', 'A path cannot contain a NUL byte.\n')
-    const name = tidy(path)
+    const name = normalizePath(path)
     const attached = this.#attachedAbove(name)
     if (attached === undefined) return NO_FILE
     const found = await this.#guarded(this.#locate(this.#attached.get(attached)!, attached, name))
@@ -207,8 +207,8 @@ export class FilesActor extends Actor implements FileAttachments {
     const offset = number(query.get('offset'), -1)
     const length = number(query.get('length'), -1)
     if (query.get('path') === null) return text(400, NO_PATH)
-    if (offset === undefined) return text(400, unread('offset', query))
-    if (length === undefined) return text(400, unread('length', query))
+    if (offset === undefined) return text(400, parseError('offset', query))
+    if (length === undefined) return text(400, parseError('length', query))
     const encoding = parseEncoding(query.get('encoding'))
     if (!encoding) return text(400, BAD_ENCODING)
     const answer = await this.#read({ path: query.get('path') ?? '', offset, length, encoding })
@@ -232,7 +232,7 @@ export class FilesActor extends Actor implements FileAttachments {
     }
     const bytes = await this.#guarded(this.#files.read(found.path, 0, status.sizeBytes))
     if (!bytes.ok) return httpFailure(bytes)
-    const name = tidy(path)
+    const name = normalizePath(path)
       .split('/')
       .at(-1)!
       .replaceAll(/[^\w.-]/g, '_')
@@ -251,7 +251,7 @@ const STATUS_OF = { BAD_REQUEST: 400, FORBIDDEN: 403, NOT_FOUND: 404 } as const
 
 const httpFailure = ({ code, message }: Failure): HttpResponse => text(STATUS_OF[code], message)
 
-const unread = (name: string, query: URLSearchParams): string =>
+const parseError = (name: string, query: URLSearchParams): string =>
   `Failed to parse ${name}: Failed to convert '${query.get(name)}' to number.\n`
 
 function number(given: string | null, absent: number): number | undefined {
@@ -260,7 +260,7 @@ function number(given: string | null, absent: number): number | undefined {
 }
 
 /** The path with one leading slash, and without double slashes or one at the end. */
-function tidy(path: string): string {
+function normalizePath(path: string): string {
   return `/${path
     .split('/')
     .filter(part => part !== '' && part !== '.')

@@ -53,7 +53,7 @@ interface EntryBytes {
 }
 
 /** Statistics that have not changed since the last request are the same object: their JSON is made once. */
-const known = new WeakMap<ContainerStatistics, EntryBytes>()
+const cache = new WeakMap<ContainerStatistics, EntryBytes>()
 
 const namesOf = ({ id, info, framework, containerId }: AgentExecutor) => ({
   container_id: containerId,
@@ -65,7 +65,7 @@ const namesOf = ({ id, info, framework, containerId }: AgentExecutor) => ({
 
 /** The JSON of one entry, without the time in its middle. */
 function bytesOf({ executor, statistics }: Used): EntryBytes {
-  const before = known.get(statistics)
+  const before = cache.get(statistics)
   if (before) return before
   const names = JSON.stringify(namesOf(executor))
   const amounts = JSON.stringify(statistics).slice(1)
@@ -73,7 +73,7 @@ function bytesOf({ executor, statistics }: Used): EntryBytes {
     head: Buffer.from(`${names.slice(0, -1)},"statistics":{"timestamp":`),
     tail: Buffer.from(`${amounts === '}' ? '' : ','}${amounts}}`),
   }
-  known.set(statistics, made)
+  cache.set(statistics, made)
   return made
 }
 

@@ -28,39 +28,39 @@ const dataOf = ({ stream, data }: Output): ProcessIO => ({
 export class ProcessIoStream implements AsyncIterable<Uint8Array> {
   readonly #outputs: AsyncIterator<Output>
   readonly #clock: Pick<Clock, 'delay'>
-  readonly #left: () => void
+  readonly #onClose: () => void
   readonly #form: Form
   /** Whether the next output has been asked for and not been handed over. */
-  #isAsked = false
+  #isPending = false
   #arrived: { readonly result: IteratorResult<Output> } | { readonly error: unknown } | undefined
   #wake = (): void => {}
 
-  constructor(outputs: Outputs, clock: Pick<Clock, 'delay'>, left: () => void, form: Form) {
+  constructor(outputs: Outputs, clock: Pick<Clock, 'delay'>, onClose: () => void, form: Form) {
     this.#outputs = outputs[Symbol.asyncIterator]()
     this.#clock = clock
-    this.#left = left
+    this.#onClose = onClose
     this.#form = form
   }
 
   [Symbol.asyncIterator](): AsyncIterator<Uint8Array> {
     return {
       next: async () => {
-        this.#ask()
+        this.#requestNext()
         if (!this.#arrived) await this.#arrivalOrHeartbeat()
         const arrived = this.#arrived
         // The output that was asked for is still to come.
         if (!arrived) return this.#piece(HEARTBEAT)
         this.#arrived = undefined
-        this.#isAsked = false
+        this.#isPending = false
         if ('error' in arrived) throw arrived.error
         if (!arrived.result.done) return this.#piece(dataOf(arrived.result.value))
-        this.#left()
+        this.#onClose()
         return { done: true, value: undefined }
       },
       return: async () => {
-        this.#left()
+        this.#onClose()
         // A source that nobody has begun to read would not notice its end, and keep its pipes open: so begin to read it.
-        this.#ask()
+        this.#requestNext()
         // The source may be waiting for output. It notices its end after that.
         void this.#outputs.return?.()
         return { done: true, value: undefined }
@@ -72,9 +72,9 @@ export class ProcessIoStream implements AsyncIterable<Uint8Array> {
     return { done: false, value: record(processIO, this.#form, io) }
   }
 
-  #ask(): void {
-    if (this.#isAsked) return
-    this.#isAsked = true
+  #requestNext(): void {
+    if (this.#isPending) return
+    this.#isPending = true
     this.#outputs.next().then(
       result => {
         this.#arrived = { result }

@@ -7,13 +7,13 @@ import { AgentApi } from './agent-api.ts'
 import type { ContainerCalls } from './container-calls.ts'
 import { executorApi } from './executor-api.ts'
 import { containersResponse, pendingLaunches, refreshUsage, statisticsResponse } from './monitor.ts'
-import { type ProcessFacts, providerApi } from './reading-calls.ts'
+import { type ProcessInfo, providerApi } from './info-calls.ts'
 import { stateResponse } from './state-json.ts'
 import { addVolumeRoutes } from './volume-routes.ts'
 
-const LONGEST_WAIT_MS = 500
+const MAX_WAIT_MS = 500
 
-export function addRoutes(a: AgentContext, facts: ProcessFacts, containers: ContainerCalls): void {
+export function addRoutes(a: AgentContext, facts: ProcessInfo, containers: ContainerCalls): void {
   const { actor, log, options, state } = a
   const { clock } = actor
   const flags = { flags: options.printableFlags }
@@ -78,6 +78,6 @@ export function addRoutes(a: AgentContext, facts: ProcessFacts, containers: Cont
 async function operationsDone({ actor, state }: AgentContext): Promise<void> {
   const { arrived, idle } = state.stored
   if (arrived.size === 0) return
-  const late = new Promise<void>(resolve => actor.delay(LONGEST_WAIT_MS, () => resolve()))
+  const late = new Promise<void>(resolve => actor.delay(MAX_WAIT_MS, () => resolve()))
   await actor.resume(Promise.race([idle, late]))
 }

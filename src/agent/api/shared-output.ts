@@ -8,7 +8,7 @@ const MAX_UNREAD_BYTES = 1024 * 1024
 /** Iterating this object reads the program's output. Only that reader can make the program wait. */
 export class SharedOutput implements Outputs {
   readonly #source: Outputs
-  readonly #onlookers = new Set<Onlooker>()
+  readonly #followers = new Set<Follower>()
 
   constructor(source: Outputs) {
     this.#source = source
@@ -17,31 +17,31 @@ export class SharedOutput implements Outputs {
   async *[Symbol.asyncIterator](): AsyncGenerator<Output> {
     try {
       for await (const output of this.#source) {
-        for (const onlooker of this.#onlookers) onlooker.take(output)
+        for (const follower of this.#followers) follower.take(output)
         yield output
       }
     } finally {
-      for (const onlooker of this.#onlookers) onlooker.end()
+      for (const follower of this.#followers) follower.end()
     }
   }
 
   /** A stream of the program's output from this moment on. */
-  follow(): Onlooker {
-    const onlooker = new Onlooker(() => this.#onlookers.delete(onlooker))
-    this.#onlookers.add(onlooker)
-    return onlooker
+  follow(): Follower {
+    const follower = new Follower(() => this.#followers.delete(follower))
+    this.#followers.add(follower)
+    return follower
   }
 }
 
-class Onlooker implements Outputs {
-  readonly #left: () => void
+class Follower implements Outputs {
+  readonly #onClose: () => void
   #unread: Output[] = []
   #bytes = 0
-  #isOver = false
+  #isClosed = false
   #wake = (): void => {}
 
-  constructor(left: () => void) {
-    this.#left = left
+  constructor(onClose: () => void) {
+    this.#onClose = onClose
   }
 
   take(output: Output): void {
@@ -53,8 +53,8 @@ class Onlooker implements Outputs {
 
   /** There is nothing more to come, or nobody reads any more. */
   end(): void {
-    this.#isOver = true
-    this.#left()
+    this.#isClosed = true
+    this.#onClose()
     this.#wake()
   }
 
@@ -65,7 +65,7 @@ class Onlooker implements Outputs {
       this.#bytes = 0
       yield* all
       if (this.#unread.length > 0) continue
-      if (this.#isOver) return
+      if (this.#isClosed) return
       await new Promise<void>(resolve => (this.#wake = resolve))
     }
   }

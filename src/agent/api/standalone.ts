@@ -7,7 +7,7 @@ import { messageOf, UserError } from '../../base/errors.ts'
 import type { Launch } from '../../messages/agent-api.ts'
 import { Resources } from '../../resources/resources.ts'
 import { validateLimits, validateResources } from '../../resources/validate.ts'
-import type { StandaloneRecord } from '../checkpoint/forms.ts'
+import type { StandaloneRecord } from '../checkpoint/records.ts'
 import { containerOfTask } from '../executors/container-of.ts'
 import { JOINED } from '../containers/spec/processes.ts'
 import {
@@ -21,8 +21,8 @@ import { SANDBOX_MODE, standaloneDir } from '../machine/disk/paths.ts'
 import type { RecoverableContainer, LaunchedProcess } from '../containers/spec/processes.ts'
 import { whyRefused } from '../tasks/refusals.ts'
 import { NO_FRAMEWORK } from './container-names.ts'
-import type { Arrival } from './guests.ts'
-import { NO_VOLUMES, taskOf } from './own-containers.ts'
+import type { LaunchRequest } from './api-launches.ts'
+import { NO_VOLUMES, taskOf } from './nested-containers.ts'
 
 /** The resources that an isolator can give to a container. */
 const RESOURCES: readonly string[] = ['cpus', 'mem', 'disk', 'ports']
@@ -70,32 +70,32 @@ export class StandaloneContainers {
   /** Validates the launch like a task's. Returns an error message, or undefined. */
   whyNot(launch: Launch): string | undefined {
     const { options: agent } = this.#a
-    const why = whyNotAlone(launch)
+    const why = standaloneError(launch)
     if (why !== undefined) return `Failed to launch container: ${why}`
     return whyRefused(taskOf(launch, undefined), { agent, framework: NO_FRAMEWORK })?.message
   }
 
   /** `containerId`: a UUID. */
-  arrival(launch: Launch, containerId: string): Arrival<LaunchedProcess> {
+  arrival(launch: Launch, containerId: string): LaunchRequest<LaunchedProcess> {
     const record = { container_id: containerId, launch }
-    return this.#arrival(record, () => this.#launch(record))
+    return this.#request(record, () => this.#launch(record))
   }
 
   /** The containers of an earlier agent that run or whose end is on record, by name. */
-  *recovered(): IterableIterator<[string, Arrival<LaunchedProcess>]> {
+  *recovered(): IterableIterator<[string, LaunchRequest<LaunchedProcess>]> {
     const { standalone = [], containers } = this.#a.options.recovered ?? {}
     for (const record of standalone) {
       const process = containers!.get(record.container_id)
       // The container was never launched, or the machine has been restarted.
       if (!process) void this.#forget(record.container_id)
       else {
-        const begin = async () => this.#followed(record.container_id, process)
-        yield [record.launch.container_id.value, this.#arrival(record, begin)]
+        const begin = async () => this.#watch(record.container_id, process)
+        yield [record.launch.container_id.value, this.#request(record, begin)]
       }
     }
   }
 
-  #arrival(record: StandaloneRecord, begin: () => Promise<LaunchedProcess>) {
+  #request(record: StandaloneRecord, begin: () => Promise<LaunchedProcess>) {
     const { options: agent } = this.#a
     const { containerId, cwd: sandbox, container: info } = standaloneContainer(record, agent)
     const own = {
@@ -133,7 +133,7 @@ export class StandaloneContainers {
         stderrPath: `${cwd}/stderr`,
         survives: true,
       })
-      return this.#followed(containerId, process)
+      return this.#watch(containerId, process)
     } catch (error) {
       await this.#forget(containerId)
       if (isNew) await agent.gc?.discard(cwd)
@@ -142,7 +142,7 @@ export class StandaloneContainers {
     }
   }
 
-  #followed(containerId: string, process: LaunchedProcess): LaunchedProcess {
+  #watch(containerId: string, process: LaunchedProcess): LaunchedProcess {
     const { standalone } = this.#a.state
     standalone.add(containerId)
     const ended = async (): Promise<number> => {
@@ -188,7 +188,7 @@ export class StandaloneContainers {
   }
 }
 
-function whyNotAlone({ container, resources = [], limits }: Launch): string | undefined {
+function standaloneError({ container, resources = [], limits }: Launch): string | undefined {
   if (container?.type === 'DOCKER') {
     return "'container.type' must be MESOS for a standalone container; use 'docker run' for Docker containers"
   }

@@ -5,8 +5,8 @@ import type { ReadResponse } from '../../messages/files.ts'
 import type { Output, Outputs } from '../containers/spec/program-io.ts'
 
 /** The pause before the next poll: short after new output, then longer and longer. */
-const SOON_MS = 10
-const LATE_MS = 200
+const MIN_POLL_MS = 10
+const MAX_POLL_MS = 200
 
 export interface TailOptions {
   /** Reads through the actor `files`, in base64. */
@@ -17,7 +17,7 @@ export interface TailOptions {
   readonly clock: Pick<Clock, 'delay'>
 }
 
-interface Place {
+interface Cursor {
   readonly stream: Output['stream']
   readonly path: string
   offset: number
@@ -26,7 +26,7 @@ interface Place {
 /** Starts at the files' ends as of the first read. Ends when the container has ended. */
 export class Tail implements Outputs {
   readonly #o: TailOptions
-  #isOver = false
+  #isStopped = false
 
   constructor(options: TailOptions) {
     this.#o = options
@@ -34,42 +34,42 @@ export class Tail implements Outputs {
 
   /** Stops the tail, because its reader has gone. */
   stop(): void {
-    this.#isOver = true
+    this.#isStopped = true
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Output> {
-    const places: Place[] = []
+    const cursors: Cursor[] = []
     for (const { stream, path } of this.#o.files) {
       const end = await this.#o.read(path, -1)
-      places.push({ stream, path, offset: end.ok ? end.offset : 0 })
+      cursors.push({ stream, path, offset: end.ok ? end.offset : 0 })
     }
-    for (let waitMs = SOON_MS; !this.#isOver; ) {
+    for (let waitMs = MIN_POLL_MS; !this.#isStopped; ) {
       // Check before reading, so that the files are read once more after the container's end and no output is lost.
       const isLast = !this.#o.isLive()
       let isNew = false
-      for (const place of places) {
-        const data = await this.#more(place)
+      for (const cursor of cursors) {
+        const data = await this.#readNext(cursor)
         if (data) {
           isNew = true
-          yield { stream: place.stream, data }
+          yield { stream: cursor.stream, data }
         }
       }
       if (isLast && !isNew) return
-      waitMs = isNew ? SOON_MS : Math.min(2 * waitMs, LATE_MS)
+      waitMs = isNew ? MIN_POLL_MS : Math.min(2 * waitMs, MAX_POLL_MS)
       if (!isNew) await new Promise<void>(resolve => this.#o.clock.delay(waitMs, resolve))
     }
   }
 
-  async #more(place: Place): Promise<Uint8Array | undefined> {
-    const answer = await this.#o.read(place.path, place.offset)
+  async #readNext(cursor: Cursor): Promise<Uint8Array | undefined> {
+    const answer = await this.#o.read(cursor.path, cursor.offset)
     if (!answer.ok) return undefined
-    if ((answer.total ?? place.offset) < place.offset) {
+    if ((answer.total ?? cursor.offset) < cursor.offset) {
       // The file was truncated or rotated: restart at its beginning.
-      place.offset = 0
+      cursor.offset = 0
       return undefined
     }
     const data = Buffer.from(answer.data, 'base64')
-    place.offset += data.length
+    cursor.offset += data.length
     return data.length === 0 ? undefined : data
   }
 }

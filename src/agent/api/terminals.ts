@@ -12,7 +12,7 @@ import type { AgentContext } from '../context.ts'
 import { exitCodeOf } from '../machine/processes/wait-status.ts'
 import { isMaster } from '../registration/registration.ts'
 import type { ContainerCalls, Session } from './container-calls.ts'
-import { isWindow } from './typed.ts'
+import { isValidWindow } from './terminal-input.ts'
 
 type Entries = (typeof AgentTerminals)['entries']
 type Read = ResponseOf<Entries['read']>
@@ -21,7 +21,7 @@ type Written = ResponseOf<Entries['write']>
 /** A request for output is answered at least this often, so that master and browser notice when the other side is gone. */
 const HEARTBEAT_MS = 10_000
 /** A shell ends if nobody reads for this long. A master waits for a slow browser for a minute. */
-const ABANDONED_MS = 90_000
+const IDLE_TIMEOUT_MS = 90_000
 /** This range of exit statuses means that the program was not found or could not run, as in shells and other tools. */
 const FIRST_OF_MISSING = 125
 const LAST_OF_MISSING = 127
@@ -112,7 +112,7 @@ export class Terminals {
     if (!terminal || terminal.isRead) return { end: 'closed' }
     terminal.abandoned?.cancel()
     terminal.isRead = true
-    const arrived = await this.#soon(nextOf(terminal))
+    const arrived = await this.#beforeHeartbeat(nextOf(terminal))
     terminal.isRead = false
     if (!this.#open.has(name)) return { end: 'closed' }
     if (!arrived) {
@@ -128,7 +128,7 @@ export class Terminals {
   async write({ terminal: name, data, size }: RequestOf<Entries['write']>): Promise<Written> {
     const terminal = this.#open.get(name)
     if (!terminal) return { end: 'closed' }
-    if (size && isWindow(size)) await terminal.input.resize(size)
+    if (size && isValidWindow(size)) await terminal.input.resize(size)
     const typed = Buffer.from(data ?? '', 'base64')
     if (typed.length > 0) {
       terminal.isUsed = true
@@ -160,13 +160,15 @@ export class Terminals {
   }
 
   #expectReader(name: string, terminal: Terminal): void {
-    terminal.abandoned = this.#a.actor.clock.delay(ABANDONED_MS, () =>
+    terminal.abandoned = this.#a.actor.clock.delay(IDLE_TIMEOUT_MS, () =>
       this.close({ terminal: name }),
     )
   }
 
   /** The piece, if it comes before the next heartbeat. */
-  async #soon(next: Promise<IteratorResult<Output>>): Promise<IteratorResult<Output> | undefined> {
+  async #beforeHeartbeat(
+    next: Promise<IteratorResult<Output>>,
+  ): Promise<IteratorResult<Output> | undefined> {
     let timer: Timer | undefined
     const late = new Promise<undefined>(resolve => {
       timer = this.#a.actor.clock.delay(HEARTBEAT_MS, () => resolve(undefined))

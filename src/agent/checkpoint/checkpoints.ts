@@ -24,7 +24,7 @@ import type {
   StandaloneRecord,
   StoredRecord,
   UpdateRecord,
-} from './forms.ts'
+} from './records.ts'
 import { toLine } from './lines.ts'
 import {
   agentInfoPath,
@@ -50,7 +50,7 @@ import {
 
 /** Retry interval on a full disk. An update is not sent before it is written. */
 const RETRY_MS = 1_000
-const COMPLAINT_MS = seconds(30)
+const WARNING_INTERVAL_MS = seconds(30)
 /** Shortest time between two checks that the agent's own record still exists. */
 const POLL_MS = seconds(1)
 
@@ -81,7 +81,7 @@ export interface Run extends ExecutorPlace {
 
 export class Checkpoints implements StatusUpdateStore {
   readonly #o: CheckpointsOptions
-  readonly #complain: ReturnType<typeof rateLimited>
+  readonly #limitWarnings: ReturnType<typeof rateLimited>
   /** Files of updates, by framework, then by task. */
   readonly #streams = new Map<string, Map<string, Stream>>()
   readonly #frameworks = new Map<
@@ -97,13 +97,13 @@ export class Checkpoints implements StatusUpdateStore {
   #info: AgentInfo | undefined
   /** Set by `forgetAgent`: no later agent may find the agent's record. */
   #isForgotten = false
-  #lookedAtMs = Number.NEGATIVE_INFINITY
+  #checkedAtMs = Number.NEGATIVE_INFINITY
   #drained: Promise<void> = Promise.resolve()
   #stored: Promise<void> = Promise.resolve()
 
   constructor(options: CheckpointsOptions) {
     this.#o = options
-    this.#complain = rateLimited(() => options.clock.now(), COMPLAINT_MS)
+    this.#limitWarnings = rateLimited(() => options.clock.now(), WARNING_INTERVAL_MS)
   }
 
   /** Checkpoints the agent's identity. Rejects if that fails; then nothing else is written either. */
@@ -126,7 +126,7 @@ export class Checkpoints implements StatusUpdateStore {
    * Rewrites the agent's own record if it is missing: without it the next agent would find none of its tasks. Somebody may have removed the
    * record, or the disk may have been full when it was to be written.
    */
-  async #agentIsThere(): Promise<void> {
+  async #ensureAgentRecord(): Promise<void> {
     const { clock, disk, workDir, log } = this.#o
     const isWritten = await this.#agent.then(
       () => true,
@@ -134,8 +134,8 @@ export class Checkpoints implements StatusUpdateStore {
     )
     if (!this.#info) return
     if (isWritten) {
-      if (clock.now() - this.#lookedAtMs < POLL_MS) return
-      this.#lookedAtMs = clock.now()
+      if (clock.now() - this.#checkedAtMs < POLL_MS) return
+      this.#checkedAtMs = clock.now()
       if (this.#isForgotten || (await disk.readLink(metaLatestLink(workDir))) !== undefined) return
       log.warn({ work_dir: workDir }, "the agent's checkpoint was removed; writing it again")
     }
@@ -176,7 +176,7 @@ export class Checkpoints implements StatusUpdateStore {
   async standalone(agentId: string, record: StandaloneRecord): Promise<void> {
     const { disk, workDir } = this.#o
     const directory = `${metaContainersDir(workDir, agentId)}/${record.container_id}`
-    await this.#agentIsThere()
+    await this.#ensureAgentRecord()
     await disk.write(`${directory}/${CONTAINER_INFO}`, toLine(record))
   }
 
@@ -247,7 +247,7 @@ export class Checkpoints implements StatusUpdateStore {
   /** Resolves when the executor's directory can be written to: the agent's record is there, and removals that came before are done. */
   async #ready(run: Run): Promise<void> {
     await Promise.all([
-      this.#agentIsThere(),
+      this.#ensureAgentRecord(),
       this.#removals.get(this.#frameworkDir(run.agentId, run.frameworkId)),
       this.#removals.get(metaExecutorDir(this.#o.workDir, run)),
     ])
@@ -372,7 +372,7 @@ export class Checkpoints implements StatusUpdateStore {
         const { path } = stream
         // The directory is gone, because the framework is: nobody waits for the update.
         if ((error as NodeJS.ErrnoException).code === 'ENOENT') return
-        this.#complain(repeats =>
+        this.#limitWarnings(repeats =>
           log.error(
             { path, error: messageOf(error), ...repeats },
             'failed to checkpoint status update; retrying before it is sent',

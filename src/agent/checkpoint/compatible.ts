@@ -12,7 +12,7 @@ export type Policy = (typeof POLICIES)[number]
 const IP = /^\d+(\.\d+){3}$/
 
 /** Describes the changes that the policy does not allow. */
-export function whyIncompatible(before: AgentInfo, now: AgentInfo, policy: Policy): string[] {
+export function incompatibleChanges(before: AgentInfo, now: AgentInfo, policy: Policy): string[] {
   const changes: string[] = []
   // An agent without a hostname uses its IP address instead. That may change at any time, so it is not compared.
   if (before.hostname !== now.hostname && !IP.test(before.hostname))

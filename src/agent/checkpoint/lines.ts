@@ -8,12 +8,12 @@ import { crc32 } from 'node:zlib'
 const LINE = /^([0-9a-f]{8}) (.+)$/
 
 export function toLine(value: unknown): string {
-  const json = JSON.stringify(value, sayable)
-  return `${sumOf(json)} ${json}\n`
+  const json = JSON.stringify(value, replaceNonFinite)
+  return `${checksum(json)} ${json}\n`
 }
 
 /** JSON has no infinity: it is written as text, which readers of numbers accept. */
-const sayable = (_key: string, value: unknown): unknown =>
+const replaceNonFinite = (_key: string, value: unknown): unknown =>
   typeof value === 'number' && !Number.isFinite(value) ? String(value) : value
 
 export interface Lines {
@@ -46,8 +46,8 @@ export function fromOneLine(text: string): unknown {
 function fromLine(line: string, number: number): unknown {
   const [, sum, json = ''] = LINE.exec(line) ?? []
   if (sum === undefined) throw new Error(`line ${number} is not a checksum followed by JSON`)
-  if (sum !== sumOf(json)) throw new Error(`line ${number} has a checksum mismatch`)
+  if (sum !== checksum(json)) throw new Error(`line ${number} has a checksum mismatch`)
   return JSON.parse(json) as unknown
 }
 
-const sumOf = (json: string): string => crc32(json).toString(16).padStart(8, '0')
+const checksum = (json: string): string => crc32(json).toString(16).padStart(8, '0')

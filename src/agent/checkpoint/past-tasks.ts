@@ -12,14 +12,14 @@ import { message, text } from '../../messages/schema.ts'
 import { ExecutorInfo, Task } from '../../messages/task.ts'
 import type { CheckpointDisk } from '../machine/disk/checkpoint-disk.ts'
 import { pastTasksDir } from '../machine/disk/meta-paths.ts'
-import { ExecutorRecord } from './forms.ts'
+import { ExecutorRecord } from './records.ts'
 import { fromLines, toLine } from './lines.ts'
 
 /** A new file is begun at `PART_BYTES`, and `PARTS` files are kept. */
 const PART_BYTES = 64 * 1024
 const PARTS = 32
 const MAX_WAITING = 1_000_000
-const COMPLAINT_MS = seconds(30)
+const WARNING_INTERVAL_MS = seconds(30)
 
 /** A task, with the run of the executor that had it. */
 export const PastTask = message({
@@ -46,14 +46,14 @@ interface Part {
 
 export class PastTasks {
   readonly #o: PastTasksOptions
-  readonly #complain: ReturnType<typeof rateLimited>
+  readonly #limitWarnings: ReturnType<typeof rateLimited>
   #waiting = ''
   #isWriting = false
   #part: Part | undefined
 
   constructor(options: PastTasksOptions) {
     this.#o = options
-    this.#complain = rateLimited(() => options.clock.now(), COMPLAINT_MS)
+    this.#limitWarnings = rateLimited(() => options.clock.now(), WARNING_INTERVAL_MS)
   }
 
   add(agentId: string, record: PastTask): void {
@@ -72,7 +72,7 @@ export class PastTasks {
     } catch (error) {
       // The file may end with half a line.
       this.#part = undefined
-      this.#complain(repeats => {
+      this.#limitWarnings(repeats => {
         const fields = { error: messageOf(error), ...repeats }
         this.#o.log.warn(fields, 'failed to store completed tasks')
       })

@@ -19,7 +19,7 @@ import {
   StandaloneRecord,
   TaskInfo,
   UpdateRecord,
-} from './forms.ts'
+} from './records.ts'
 import { fromLines, fromOneLine } from './lines.ts'
 import {
   agentInfoPath,

@@ -1,7 +1,7 @@
 // Remains of an earlier agent: its checkpoints, and what is left of its containers.
 
 import type { Resource } from '../../messages/resource.ts'
-import type { DrainRecord, StandaloneRecord } from './forms.ts'
+import type { DrainRecord, StandaloneRecord } from './records.ts'
 import type { PastTask } from './past-tasks.ts'
 import type { RecoveredFramework } from './recover.ts'
 import type { LaunchedProcess } from '../containers/spec/processes.ts'

@@ -13,7 +13,7 @@ import {
   frameworksDir,
   metaLatestLink,
 } from '../machine/disk/meta-paths.ts'
-import { ExecutorRecord, TokenRecord } from './forms.ts'
+import { ExecutorRecord, TokenRecord } from './records.ts'
 import { fromOneLine, toLine } from './lines.ts'
 
 export interface RecoverTokensOptions {

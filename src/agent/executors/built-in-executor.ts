@@ -12,7 +12,7 @@ import type { Environment } from '../containers/spec/environment.ts'
 import type { Processes } from '../containers/spec/processes.ts'
 import type { TaskKill } from '../state/agent-state.ts'
 import type { Probes } from './checks/probes.ts'
-import type { Housing } from './container-of.ts'
+import type { ContainerSettings } from './container-of.ts'
 
 export interface BuiltInExecutorOptions {
   readonly agent: Pid
@@ -22,7 +22,7 @@ export interface BuiltInExecutorOptions {
   readonly sandbox: string
   readonly environment: Environment
   readonly processes: Processes
-  readonly switching: Housing
+  readonly switching: ContainerSettings
   readonly probes: Probes
   /** The tasks outlive the agent, because their framework checkpoints. */
   readonly survives?: boolean

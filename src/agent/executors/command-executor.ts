@@ -8,7 +8,7 @@ import { delayIn, shutdownDelayMs, WITHOUT_DELAY } from '../../messages/kill-del
 import type { TaskState, TaskStatus } from '../../messages/status.ts'
 import type { KillPolicy, TaskInfo } from '../../messages/task.ts'
 import { durationMs } from '../../messages/values.ts'
-import type { KillRecord } from '../checkpoint/forms.ts'
+import type { KillRecord } from '../checkpoint/records.ts'
 import { commandEnvironment, commandLine } from '../containers/spec/environment.ts'
 import type { LaunchedProcess, LaunchSpec, Presence } from '../containers/spec/processes.ts'
 import { describeWaitStatus, succeeded } from '../machine/processes/wait-status.ts'
@@ -18,7 +18,7 @@ import { BuiltInExecutor, type BuiltInExecutorOptions } from './built-in-executo
 import { TaskChecks } from './checks/task-checks.ts'
 import { declaredPorts, isOnHostNetwork } from './checks/task-ports.ts'
 import { containerOfTask } from './container-of.ts'
-import { Killing, type KillLimits } from './killing.ts'
+import { KillEscalation, type KillLimits } from './kill-escalation.ts'
 
 export interface CommandExecutorOptions extends BuiltInExecutorOptions {
   /** For a task of a group: the sandbox of the executor that it shares with the others. */
@@ -56,7 +56,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
   #process: LaunchedProcess | undefined
   #launching: Promise<LaunchedProcess> | undefined
   /** The kill in progress, if there is one. */
-  #killing: Killing | undefined
+  #killing: KillEscalation | undefined
   /** Runs until the task's `max_completion_time` is over. */
   #completion: Timer | undefined
   /** The uuid of the task's last update. When that is acknowledged there is nothing left to do. */
@@ -142,7 +142,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
       return this.#failedLaunch(messageOf(error))
     }
     this.#update('TASK_STARTING')
-    this.#runs()
+    this.#reportRunning()
     this.#limitCompletion(task, this.clock.now())
     // The command may have been asked to end while it was being launched.
     if (this.#killing) this.#killing.begin()
@@ -199,13 +199,13 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     this.#checks = this.#checksOf(task, this.#environmentOf(task), said)
     this.#process = process
     if (state === 'TASK_STAGING') this.#update('TASK_STARTING')
-    if (state === 'TASK_STAGING' || state === 'TASK_STARTING') this.#runs()
+    if (state === 'TASK_STAGING' || state === 'TASK_STARTING') this.#reportRunning()
     if (kill) {
       // The earlier agent may have died before it reported TASK_KILLING, or before it sent the signal.
       // If the machine's clock was set back since, the kill seems to lie in the future. It then counts from now.
       const agoMs = Math.max(0, this.clock.wall() - kill.time_ms)
-      this.#killing = this.#killingBy({ ...kill, time_ms: this.clock.now() - agoMs })
-      if (state !== 'TASK_KILLING') this.#tellKilling()
+      this.#killing = this.#createKill({ ...kill, time_ms: this.clock.now() - agoMs })
+      if (state !== 'TASK_KILLING') this.#reportKilling()
       this.#killing.begin()
     } else if (this.#killing) this.#killing.begin()
     else {
@@ -216,7 +216,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
   }
 
   /** Reports TASK_RUNNING. Only this update has the data and the labels of the container. */
-  #runs(): void {
+  #reportRunning(): void {
     const { data, labels } = this.#process!.presence ?? {}
     this.#update('TASK_RUNNING', { ...(data && { data }), ...(labels && { labels }) })
   }
@@ -224,8 +224,8 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
   #limitCompletion({ max_completion_time: limit }: TaskInfo, startedAtMs: number): void {
     if (!limit) return
     const leftMs = Math.max(0, startedAtMs + durationMs(limit) - this.clock.now())
-    const atOnce = { delayMs: 0, graceMs: 0 }
-    this.#completion = this.delay(leftMs, () => this.#begin('completion time', atOnce))
+    const immediate = { delayMs: 0, graceMs: 0 }
+    this.#completion = this.delay(leftMs, () => this.#startKill('completion time', immediate))
   }
 
   async #watch(process: LaunchedProcess): Promise<void> {
@@ -272,24 +272,24 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
   #kill(policy: KillPolicy | undefined): void {
     if (!this.#task || this.#lastUuid !== undefined) return
     const { kill_policy: own } = this.#task
-    const asked = policy?.grace_period
+    const requested = policy?.grace_period
     if (this.#killing) {
       return this.#killing.shorten({
         delayMs: delayIn(policy) ?? Infinity,
-        graceMs: asked ? durationMs(asked) : Infinity,
+        graceMs: requested ? durationMs(requested) : Infinity,
       })
     }
-    const grace = asked ?? own?.grace_period
+    const grace = requested ?? own?.grace_period
     const graceMs = grace ? durationMs(grace) : (this.options.killGraceMs ?? DEFAULT_KILL_GRACE_MS)
     // A command that does not run yet has no clients, so it needs no shutdown delay.
     const isFound = this.#process !== undefined || this.options.adopted !== undefined
-    this.#begin('request', { graceMs, delayMs: isFound ? shutdownDelayMs(policy, own) : 0 })
+    this.#startKill('request', { graceMs, delayMs: isFound ? shutdownDelayMs(policy, own) : 0 })
   }
 
-  #begin(why: KillRecord['why'], { delayMs, graceMs }: KillLimits): void {
+  #startKill(why: KillRecord['why'], { delayMs, graceMs }: KillLimits): void {
     if (this.#killing) return
     this.#checks?.stop()
-    const killing = this.#killingBy({
+    const killing = this.#createKill({
       why,
       time_ms: this.clock.now(),
       grace_ms: graceMs,
@@ -297,22 +297,22 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     })
     this.#killing = killing
     const noted = killing.note()
-    this.#tellKilling()
+    this.#reportKilling()
     if (!this.#process) this.options.processes.abandon?.(this.options.containerId)
     else if (noted) void this.#killAfter(noted, killing)
     else killing.begin()
   }
 
   /** The kill is checkpointed first: if the agent dies in between, the next one knows why the command ended. */
-  async #killAfter(noted: Promise<void>, killing: Killing): Promise<void> {
+  async #killAfter(noted: Promise<void>, killing: KillEscalation): Promise<void> {
     await this.resume(noted)
     if (this.#process) killing.begin()
   }
 
   /** `record` has the time of the monotonic clock. The checkpoint gets wall-clock time, which the next agent can compare with its own. */
-  #killingBy(record: KillRecord): Killing {
+  #createKill(record: KillRecord): KillEscalation {
     const { noteKill } = this.options
-    return new Killing(record, {
+    return new KillEscalation(record, {
       clock: this.#time,
       note:
         noteKill && (kill => noteKill({ ...kill, time_ms: wallTimeOf(this.clock, kill.time_ms) })),
@@ -320,7 +320,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     })
   }
 
-  #tellKilling(): void {
+  #reportKilling(): void {
     if (hasCapability(this.options.framework, 'TASK_KILLING_STATE')) this.#update('TASK_KILLING')
   }
 
@@ -346,7 +346,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     const status = agent.statusOf({
       task_id: this.#task!.task_id,
       state,
-      ...this.#checks?.saidIn(state),
+      ...this.#checks?.statusFields(state),
       ...more,
       ...this.#containerStatus,
     })

@@ -9,7 +9,7 @@ import { otherUser, type UserSwitching } from '../containers/spec/run-as.ts'
 type Demands = Pick<TaskInfo, 'resources' | 'limits'>
 
 /** Agent settings that apply to all containers. */
-export interface Housing extends UserSwitching {
+export interface ContainerSettings extends UserSwitching {
   readonly workDir: string
 }
 
@@ -17,10 +17,10 @@ export interface Housing extends UserSwitching {
 export function containerOfTask(
   task: Demands & Pick<TaskInfo, 'command' | 'container'>,
   framework: FrameworkInfo,
-  agent: Housing,
+  agent: ContainerSettings,
 ) {
   return {
-    ...whatRuns(task, framework, agent),
+    ...processSpec(task, framework, agent),
     ...volumesOf(task.resources, agent),
     ...amountsOf([task]),
   }
@@ -31,23 +31,23 @@ export function containerOfExecutor(
   executor: ExecutorInfo,
   tasks: Iterable<Demands>,
   framework: FrameworkInfo,
-  agent: Housing,
+  agent: ContainerSettings,
 ) {
   const all = [...tasks]
   const resources = [executor, ...all].flatMap(each => each.resources ?? [])
   return {
-    ...whatRuns(executor, framework, agent),
+    ...processSpec(executor, framework, agent),
     ...volumesOf(resources, agent),
     ...amountsOf(all, executor.resources),
   }
 }
 
-function volumesOf(resources: TaskInfo['resources'], { workDir }: Housing) {
+function volumesOf(resources: TaskInfo['resources'], { workDir }: ContainerSettings) {
   const volumes = persistentVolumes(resources, workDir)
   return volumes.length > 0 ? { volumes } : {}
 }
 
-function whatRuns(
+function processSpec(
   { command, container }: Pick<TaskInfo, 'command' | 'container'>,
   framework: FrameworkInfo,
   agent: UserSwitching,

@@ -25,7 +25,7 @@ import {
   type TaskStatusReason,
 } from '../../messages/status.ts'
 import type { KillPolicy, TaskInfo } from '../../messages/task.ts'
-import type { KillRecord } from '../checkpoint/forms.ts'
+import type { KillRecord } from '../checkpoint/records.ts'
 import { persistentVolumes } from '../containers/spec/persistent-volumes.ts'
 import { SANDBOX_MODE } from '../machine/disk/paths.ts'
 import type { SandboxFiles } from '../machine/disk/sandbox-files.ts'
@@ -134,7 +134,7 @@ export class DefaultExecutor extends BuiltInExecutor<DefaultExecutorOptions> {
         continue
       }
       this.#start(child)
-      this.#tell(child, { type: 'LAUNCH', launch: { task: child.task } })
+      this.#send(child, { type: 'LAUNCH', launch: { task: child.task } })
     }
   }
 
@@ -256,16 +256,16 @@ export class DefaultExecutor extends BuiltInExecutor<DefaultExecutorOptions> {
   #kill(child: Child, policy: KillPolicy | undefined): void {
     if (child.lastUuid !== undefined) return
     child.kill = { policy }
-    if (child.pid !== undefined) this.#tellKill(child)
+    if (child.pid !== undefined) this.#sendKill(child)
   }
 
-  #tellKill(child: Child): void {
+  #sendKill(child: Child): void {
     const { policy } = child.kill!
     const { task_id } = child.task
-    this.#tell(child, { type: 'KILL', kill: { task_id, ...(policy && { kill_policy: policy }) } })
+    this.#send(child, { type: 'KILL', kill: { task_id, ...(policy && { kill_policy: policy }) } })
   }
 
-  #tell({ pid }: Child, event: ExecutorEvent): void {
+  #send({ pid }: Child, event: ExecutorEvent): void {
     if (pid !== undefined) this.ref(ExecutorEvents, pid).tell('event', event)
   }
 
@@ -276,7 +276,7 @@ export class DefaultExecutor extends BuiltInExecutor<DefaultExecutorOptions> {
     const taskId = acknowledged.task_id.value
     const child = this.#children.get(taskId)
     if (!child) return
-    this.#tell(child, { type: 'ACKNOWLEDGED', acknowledged })
+    this.#send(child, { type: 'ACKNOWLEDGED', acknowledged })
     if (acknowledged.uuid !== child.lastUuid) return
     this.#children.delete(taskId)
     child.group.tasks.delete(taskId)

@@ -25,7 +25,7 @@ export const executorApiFlags = {
     help: `Path of the executor socket; less than ${SOCKET_PATH_BYTES} bytes.`,
     defaultText: 'agent.sock in --runtime_dir',
     example: '/run/mesos/agent.sock',
-    validate: whyNoSocketPath,
+    validate: validateSocketPath,
   }),
 }
 
@@ -56,7 +56,7 @@ export function executorApiErrors(flags: Given): readonly string[] {
 }
 
 /** The reason why no Unix socket can have this path; undefined if one can. */
-export function whyNoSocketPath(path: string): string | undefined {
+export function validateSocketPath(path: string): string | undefined {
   const bytes = Buffer.byteLength(path)
   return bytes < SOCKET_PATH_BYTES
     ? undefined

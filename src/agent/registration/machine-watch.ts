@@ -8,7 +8,7 @@ import type { AgentContext } from '../context.ts'
 import { reconcileHostResources, logResourceChanges } from '../machine/resource-changes.ts'
 import { withReserved } from '../state/stored-resources.ts'
 import { usedResources } from '../state/used.ts'
-import { registerAnew } from './registration.ts'
+import { reregister } from './registration.ts'
 
 const POLL_MS = minutes(1)
 
@@ -21,42 +21,42 @@ export function watchMachine(a: AgentContext): void {
   const { machineHas } = options
   if (!machineHas) return
   let last: Resources | undefined
-  let said = ''
-  const look = async (): Promise<void> => {
+  let lastReason = ''
+  const poll = async (): Promise<void> => {
     if (a.state.ending !== undefined) return
     try {
       const list = await actor.resume(machineHas())
       const now = Resources.of(list)
-      if (last?.equals(now)) said = follow(a, list, said)
+      if (last?.equals(now)) lastReason = applyChange(a, list, lastReason)
       last = now
     } catch (error) {
       log.warn({ error: messageOf(error) }, 'failed to detect host resources')
     }
-    actor.delay(POLL_MS, look)
+    actor.delay(POLL_MS, poll)
   }
-  actor.delay(POLL_MS, look)
+  actor.delay(POLL_MS, poll)
 }
 
 /** Returns why the agent offers more than the machine has, or an empty string. `lastReason`: the reason that was returned last time. */
-function follow(a: AgentContext, now: readonly Resource[], said: string): string {
+function applyChange(a: AgentContext, now: readonly Resource[], lastReason: string): string {
   const { log, options, state } = a
   const { detected = [] } = options
   const before = state.info.resources ?? []
   const isDetected = ({ name }: Resource): boolean => detected.includes(name)
-  const wanted = [
+  const desired = [
     ...before.filter(each => !isDetected(each)),
     ...withReserved(now.filter(isDetected), detected, state.stored.resources),
   ]
-  const followed = reconcileHostResources(before, wanted, detected, usedResources(state))
-  const { resources, changed } = followed
-  const why = logResourceChanges(log, followed, said)
+  const reconciled = reconcileHostResources(before, desired, detected, usedResources(state))
+  const { resources, changed } = reconciled
+  const why = logResourceChanges(log, reconciled, lastReason)
   if (changed.length > 0) {
     state.info = { ...state.info, resources: [...resources] }
     if (state.info.id) {
       options.checkpoints
         .agent(state.info)
         .catch(error => log.warn({ error: messageOf(error) }, 'failed to write slave.info'))
-      registerAnew(a, "the agent's resources have changed")
+      reregister(a, "the agent's resources have changed")
     }
   }
   return why

@@ -3,14 +3,14 @@
 import type { Pid } from '../../actors/pid.ts'
 import type { Ping, Registered, Reregistered } from '../../messages/agent-registration.ts'
 import type { AgentContext } from '../context.ts'
-import { endAgentIfIdle } from '../tasks/clear-away.ts'
-import { followDrain } from '../tasks/draining.ts'
+import { endAgentIfIdle } from '../tasks/cleanup.ts'
+import { applyDrain } from '../tasks/draining.ts'
 import { reportExits } from '../tasks/end-executor.ts'
-import { pongOf, tellFitness } from '../tasks/fitness.ts'
+import { pongOf, reportLaunchHealth } from '../tasks/launch-health.ts'
 import { endFramework } from '../tasks/frameworks.ts'
 import { reconcileTasks } from '../tasks/reconcile-tasks.ts'
 import { makeAgentDirectory } from './agent-directory.ts'
-import { tellStatuses } from './operation-statuses.ts'
+import { sendStatuses } from './operation-statuses.ts'
 import {
   acceptsMaster,
   isMaster,
@@ -28,7 +28,7 @@ export async function registered(
   from: Pid,
 ): Promise<void> {
   const { actor, log, state, updates } = a
-  if (!acceptsMaster(a, from)) return ignoreStranger(a, 'registered', from)
+  if (!acceptsMaster(a, from)) return ignoreNonMaster(a, 'registered', from)
   if (state.ending !== undefined) return
   const { id } = state.info
   if (id && id.value !== agent_id.value) {
@@ -46,7 +46,7 @@ export async function registered(
   registrationSucceeded(a, connection, registration)
   updates.resumeSending()
   if (!id) await actor.resume(makeAgentDirectory(a))
-  await followDrain(a, drain)
+  await applyDrain(a, drain)
 }
 
 /** The master has reregistered an agent that already has an id. */
@@ -56,7 +56,7 @@ export async function reregistered(
   from: Pid,
 ): Promise<void> {
   const { log, state, updates } = a
-  if (!acceptsMaster(a, from)) return ignoreStranger(a, 'reregistered', from)
+  if (!acceptsMaster(a, from)) return ignoreNonMaster(a, 'reregistered', from)
   if (state.ending !== undefined) return
   const id = state.agentId
   if (id !== agent_id.value) {
@@ -73,12 +73,12 @@ export async function reregistered(
     log.info({ agent_id: id, master: from }, 'reregistered with the master')
   registrationSucceeded(a, connection, registration)
   updates.resumeSending()
-  tellStatuses(a)
+  sendStatuses(a)
   // Report failing launches now, or the agent would be offered until the next ping.
-  if (state.fitness.why !== undefined) tellFitness(a)
+  if (state.launchHealth.why !== undefined) reportLaunchHealth(a)
   reportExits(a)
   const reconciled = reconciliations.map(each => reconcileTasks(a, each))
-  await Promise.all([followDrain(a, drain), ...reconciled])
+  await Promise.all([applyDrain(a, drain), ...reconciled])
 }
 
 export function ping(
@@ -87,7 +87,7 @@ export function ping(
   from: Pid,
 ): Promise<void> | void {
   // A master may ping before its answer to the registration is out.
-  if (!mayBeMaster(a, from)) return ignoreStranger(a, 'ping', from)
+  if (!mayBeMaster(a, from)) return ignoreNonMaster(a, 'ping', from)
   const { info, master } = a.state
   // A master that does not know this agent answers each of its messages with a disconnected ping, so a pong would cause another ping.
   if (info.id && (connected || master.isRegistered)) {
@@ -98,8 +98,8 @@ export function ping(
 
 /** The master refuses this agent, maybe in its first message, or an operator wants the agent gone. */
 export function shutdown(a: AgentContext, reason: string, from: Pid): void {
-  if (mayBeMaster(a, from)) endAgent(a, reason)
-  else ignoreStranger(a, 'shutdown', from)
+  if (mayBeMaster(a, from)) shutDownAgent(a, reason)
+  else ignoreNonMaster(a, 'shutdown', from)
 }
 
 /** Runs `act` if a message is from this agent's master. Other senders have no authority over tasks. */
@@ -110,25 +110,25 @@ export function fromMaster(
   act: () => Promise<void> | void,
 ): Promise<void> | void {
   const { ending, info } = a.state
-  if (!isMaster(a, from)) return ignoreStranger(a, what, from)
+  if (!isMaster(a, from)) return ignoreNonMaster(a, what, from)
   if (ending === undefined && info.id) return act()
   const why = ending === undefined ? 'the agent is not registered' : 'the agent is shutting down'
   a.log.info({ message: what }, `ignoring message: ${why}`)
 }
 
-function ignoreStranger({ log }: AgentContext, what: string, from: Pid): void {
+function ignoreNonMaster({ log }: AgentContext, what: string, from: Pid): void {
   log.warn({ from, message: what }, 'ignoring message: the sender is not the master')
 }
 
 /** The agent leaves the cluster by itself: it unregisters and shuts down. */
 export function leaveCluster(a: AgentContext, reason: string): void {
   const { id } = a.state.info
-  if (id) a.tellMaster('unregister_agent', { agent_id: id })
-  endAgent(a, reason)
+  if (id) a.sendToMaster('unregister_agent', { agent_id: id })
+  shutDownAgent(a, reason)
 }
 
 /** Kills all tasks, then stops the agent. */
-function endAgent(a: AgentContext, reason: string): void {
+function shutDownAgent(a: AgentContext, reason: string): void {
   const { log, options, state } = a
   if (state.ending !== undefined) return
   log.warn({ reason }, 'shutting down; killing all tasks')

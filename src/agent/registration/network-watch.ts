@@ -2,7 +2,7 @@
 
 import { seconds } from '../../base/duration.ts'
 import type { AgentContext } from '../context.ts'
-import { registerAnew } from './registration.ts'
+import { reregister } from './registration.ts'
 
 const POLL_INTERVAL_MS = seconds(5)
 
@@ -20,7 +20,7 @@ export async function watchNetworks(
     // During a registration a change has to wait: the master may answer an earlier request.
     if (state.master.isRegistered && JSON.stringify(networks) !== JSON.stringify(state.networks)) {
       state.networks = networks
-      registerAnew(a, 'the CNI networks have changed')
+      reregister(a, 'the CNI networks have changed')
     }
     actor.delay(POLL_INTERVAL_MS, poll)
   }

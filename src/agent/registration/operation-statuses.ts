@@ -42,10 +42,10 @@ export const saveStored = ({
   options.checkpoints.stored({ agent_id: state.agentId!, ...state.stored.record() })
 
 /** Sends the status of an operation, unless it is acknowledged by now. */
-export function tellStatus(
+export function sendStatus(
   a: AgentContext,
   uuid: string,
-  pauseMs = STATUS_UPDATE_RETRY_MIN_MS,
+  backoffMs = STATUS_UPDATE_RETRY_MIN_MS,
 ): void {
   const { actor, state } = a
   const { operations, retries } = state.stored
@@ -55,7 +55,7 @@ export function tellStatus(
   // No retry is needed while the agent is not registered: all statuses are resent after reregistration.
   if (!operation || !state.master.isRegistered) return
   const { agent_id, framework_id, latest_status: status } = operation
-  a.tellMaster('operation_status', {
+  a.sendToMaster('operation_status', {
     agent_id: agent_id!,
     ...(framework_id && { framework_id }),
     operation_uuid: uuid,
@@ -63,13 +63,13 @@ export function tellStatus(
   })
   retries.set(
     uuid,
-    actor.delay(pauseMs, () => tellStatus(a, uuid, nextRetryMs(pauseMs))),
+    actor.delay(backoffMs, () => sendStatus(a, uuid, nextRetryMs(backoffMs))),
   )
 }
 
 /** Resends all unacknowledged statuses. Called when the agent has reregistered. */
-export function tellStatuses(a: AgentContext): void {
-  for (const uuid of a.state.stored.operations.keys()) tellStatus(a, uuid)
+export function sendStatuses(a: AgentContext): void {
+  for (const uuid of a.state.stored.operations.keys()) sendStatus(a, uuid)
 }
 
 export async function statusAcknowledged(

@@ -17,9 +17,9 @@ import { originNow, originsAfter } from '../../resources/origins.ts'
 import type { Resources } from '../../resources/resources.ts'
 import type { AgentContext } from '../context.ts'
 import { volumePath, whyNoVolume } from '../machine/disk/volume-paths.ts'
-import { volumesAmong, volumesByPath } from '../state/stored-resources.ts'
+import { persistentVolumesIn, volumesByPath } from '../state/stored-resources.ts'
 import { usedResources } from '../state/used.ts'
-import { recordOf, saveStored, tellStatus } from './operation-statuses.ts'
+import { recordOf, saveStored, sendStatus } from './operation-statuses.ts'
 
 export async function applyOperation(a: AgentContext, message: ApplyOperation): Promise<void> {
   const { actor, log, state } = a
@@ -40,7 +40,7 @@ export async function applyOperation(a: AgentContext, message: ApplyOperation): 
     stored.arrived.delete(uuid)
     stored.operations.set(uuid, recordOf(a, message, { state: 'OPERATION_FAILED', message: why }))
   }
-  tellStatus(a, uuid)
+  sendStatus(a, uuid)
   done.resolve()
 }
 
@@ -48,29 +48,29 @@ export async function applyOperation(a: AgentContext, message: ApplyOperation): 
 async function perform(a: AgentContext, message: ApplyOperation): Promise<string | undefined> {
   const { actor, options, state } = a
   const { stored } = state
-  const total = after(state.total, message.operation)
+  const total = totalAfter(state.total, message.operation)
   if ('error' in total) return total.error
   const resources = toBeStored(total)
-  const invalid = volumesAmong(resources)
+  const invalid = persistentVolumesIn(resources)
     .list()
     .map(whyNoVolume)
     .find(why => why !== undefined)
   if (invalid !== undefined) return `Invalid volume: ${invalid}`
   const had = volumesByPath(stored.resources, options.workDir)
   const has = volumesByPath(resources, options.workDir)
-  const made = [...has].filter(([path]) => !had.has(path)).map(([, volume]) => volume)
-  const gone = [...had].filter(([path]) => !has.has(path))
+  const created = [...has].filter(([path]) => !had.has(path)).map(([, volume]) => volume)
+  const destroyed = [...had].filter(([path]) => !has.has(path))
   const used = volumesByPath(usedResources(state), options.workDir)
-  const inUse = gone.find(([path]) => used.has(path))
+  const inUse = destroyed.find(([path]) => used.has(path))
   if (inUse) return `The volume '${inUse[1].disk!.persistence!.id}' is used by a task`
-  const locked = gone.find(([path]) => options.volumeData?.uses.isLocked(path))
+  const locked = destroyed.find(([path]) => options.volumeData?.uses.isLocked(path))
   if (locked) return `The volume '${locked[1].disk!.persistence!.id}' is being restored`
   const operation = recordOf(a, message, { state: 'OPERATION_FINISHED' })
   try {
     // A new volume must not contain the data of a destroyed one.
     await deleteData(a, path => has.has(path))
-    for (const volume of made) await actor.resume(options.volumes.make(volume))
-    const removing = [...stored.removing, ...gone.map(([, volume]) => volume)]
+    for (const volume of created) await actor.resume(options.volumes.make(volume))
+    const removing = [...stored.removing, ...destroyed.map(([, volume]) => volume)]
     const who = originNow(actor.clock.wall(), message.framework_id, message.by)
     const origins = originsAfter(stored, message.operation, who, resources)
     stored.coming = { resources, removing, origins, operation }
@@ -82,7 +82,7 @@ async function perform(a: AgentContext, message: ApplyOperation): Promise<string
     return messageOf(error)
   }
   stored.settle()
-  if (gone.length > 0) {
+  if (destroyed.length > 0) {
     await deleteData(a).catch((error: unknown) => {
       // The volume is gone for good. The next agent tries again, and so does an operation that makes a volume at that path.
       a.log.error({ error: messageOf(error) }, 'failed to delete the data of a destroyed volume')
@@ -94,19 +94,19 @@ async function perform(a: AgentContext, message: ApplyOperation): Promise<string
 /** Deletes the data of destroyed volumes, or of those at some paths. Rejects if that fails. */
 async function deleteData(
   { actor, options, state }: AgentContext,
-  isMeant: (path: string) => boolean = () => true,
+  matches: (path: string) => boolean = () => true,
 ): Promise<void> {
   const { stored } = state
-  const meant = stored.removing.filter(volume => isMeant(volumePath(options.workDir, volume)))
-  for (const volume of meant) {
+  const selected = stored.removing.filter(volume => matches(volumePath(options.workDir, volume)))
+  for (const volume of selected) {
     await actor.resume(options.volumes.remove(volume))
     stored.removing = stored.removing.filter(each => each !== volume)
   }
-  if (meant.length > 0) await actor.resume(saveStored({ options, state }))
+  if (selected.length > 0) await actor.resume(saveStored({ options, state }))
 }
 
 /** The operation may name the role that its resources are allocated to; an agent's total is allocated to nobody. */
-function after(total: Resources, operation: OfferOperation): ReturnType<typeof applied> {
+function totalAfter(total: Resources, operation: OfferOperation): ReturnType<typeof applied> {
   const conversion = convert(operation)
   if ('error' in conversion) return conversion
   const [role] = conversion.from.allocations().keys()

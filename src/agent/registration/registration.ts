@@ -23,9 +23,9 @@ const FIRST_RETRY_PART = 0.1
 /** A master that was reached may take this long to answer before a warning is logged. */
 const TIMEOUT_MS = seconds(5)
 /** The shortest time between two such warnings. */
-const COMPLAINT_MS = seconds(30)
+const WARNING_INTERVAL_MS = seconds(30)
 /** How long the master may take to accept one part of a request. */
-const PART_LIMIT_MS = seconds(60)
+const PART_TIMEOUT_MS = seconds(60)
 /** The shortest pause after a request in parts: to repeat it before the answer comes would be much work for nothing. */
 const PARTS_RETRY_MS = seconds(5)
 
@@ -41,7 +41,7 @@ export function isMaster({ state: { master } }: AgentContext, from: Pid): boolea
 }
 
 /** Another master leads. */
-export function appointMaster(a: AgentContext, pid: Pid): Promise<void> | void {
+export function masterChanged(a: AgentContext, pid: Pid): Promise<void> | void {
   const { master } = a.state
   if (pid === master.pid || a.state.ending !== undefined) return
   // The leader is the configured master under its own name: nothing changes. But if `master.pid` came from leader detection, the alias is a
@@ -98,7 +98,7 @@ export function registrationSucceeded(
   master.lastAnswer = answer
   master.retry?.cancel()
   master.attempts = 0
-  master.silenceMs = seconds(connection.total_ping_timeout_seconds)
+  master.pingTimeoutMs = seconds(connection.total_ping_timeout_seconds)
   awaitPing(a)
 }
 
@@ -133,7 +133,7 @@ export function masterExited(a: AgentContext, gone: Pid): void {
 export function stopRegistration({ state: { master } }: AgentContext): void {
   master.isRegistered = false
   master.retry?.cancel()
-  master.silence?.cancel()
+  master.pingTimer?.cancel()
 }
 
 function loseMaster(a: AgentContext, why: string): void {
@@ -142,22 +142,22 @@ function loseMaster(a: AgentContext, why: string): void {
   if (!master.isRegistered) return
   const address = master.pid && addressOf(master.pid)
   log.warn({ master: address, why }, 'disconnected from the master; registering again')
-  startOver(a)
+  restartRegistration(a)
 }
 
 /** Registers again, to tell the master that the agent's info has changed. */
-export function registerAnew(a: AgentContext, why: string): void {
+export function reregister(a: AgentContext, why: string): void {
   if (!a.state.master.isRegistered) return
   a.log.info({ why }, 'registering again')
-  startOver(a)
+  restartRegistration(a)
 }
 
-function startOver(a: AgentContext): void {
+function restartRegistration(a: AgentContext): void {
   const { actor, options, state, updates } = a
   const { master } = state
   master.isRegistered = false
   master.alias = undefined
-  master.silence?.cancel()
+  master.pingTimer?.cancel()
   updates.pause()
   master.retryMs = options.settings.registrationBackoffMs * FIRST_RETRY_PART
   // All agents lose a master at the same moment. They should not all be back at the same moment.
@@ -170,16 +170,16 @@ function attempt(a: AgentContext): Promise<void> | void {
   const { ending, master } = state
   if (master.isRegistered || ending !== undefined || master.pid === undefined) return
   if (master.attempts === 0) master.firstAttemptAtMs = actor.clock.now()
-  else complain(a)
+  else warnNoResponse(a)
   master.attempts++
   master.attemptNumber++
   master.lastError = 'no answer'
   actor.link(master.pid)
   const pauseMs = master.retryMs * (0.5 + actor.random.next())
-  const longestMs = Math.max(MAX_RETRY_MS, options.settings.registrationBackoffMs)
-  master.retryMs = Math.min(master.retryMs * 2, longestMs)
-  const retry = (leastMs = 0): void => {
-    master.retry = actor.delay(Math.max(pauseMs, leastMs), () => attempt(a))
+  const maxMs = Math.max(MAX_RETRY_MS, options.settings.registrationBackoffMs)
+  master.retryMs = Math.min(master.retryMs * 2, maxMs)
+  const retry = (minMs = 0): void => {
+    master.retry = actor.delay(Math.max(pauseMs, minMs), () => attempt(a))
   }
   const request = requestOf(a)
   if (request.type === 'reregister' && request.parts.length > 0) {
@@ -194,7 +194,7 @@ function attempt(a: AgentContext): Promise<void> | void {
 async function sendInParts(
   a: AgentContext,
   { parts, body }: Reregistration,
-  retry: (leastMs?: number) => void,
+  retry: (minMs?: number) => void,
 ): Promise<void> {
   const { master } = a.state
   const number = master.attemptNumber
@@ -210,7 +210,7 @@ async function sendInParts(
 
 async function isTaken(a: AgentContext, part: ReregisterPart): Promise<boolean> {
   try {
-    const answer = await masterOf(a).ask('reregister_part', part, { timeoutMs: PART_LIMIT_MS })
+    const answer = await masterOf(a).ask('reregister_part', part, { timeoutMs: PART_TIMEOUT_MS })
     return answer.taken
   } catch (error) {
     if (error instanceof AskError) return false
@@ -219,14 +219,14 @@ async function isTaken(a: AgentContext, part: ReregisterPart): Promise<boolean> 
 }
 
 /** Logs that the master does not answer, unless it was reached and may still answer. */
-function complain({ actor, log, state: { master } }: AgentContext): void {
+function warnNoResponse({ actor, log, state: { master } }: AgentContext): void {
   const address = master.pid && addressOf(master.pid)
   const nowMs = actor.clock.now()
   const { attempts, lastError: error } = master
   const trouble = master.trouble()
   if (error === 'no answer' && nowMs - master.firstAttemptAtMs < TIMEOUT_MS) return
-  if (nowMs - master.lastComplaintAtMs < COMPLAINT_MS) return
-  master.lastComplaintAtMs = nowMs
+  if (nowMs - master.lastWarningAtMs < WARNING_INTERVAL_MS) return
+  master.lastWarningAtMs = nowMs
   if (trouble !== undefined) return log.warn({ attempts }, `${trouble}; retrying`)
   log.warn({ master: address, attempts, error }, `master ${address} does not respond; retrying`)
 }
@@ -234,10 +234,10 @@ function complain({ actor, log, state: { master } }: AgentContext): void {
 /** The master pings regularly. A longer silence means that the master lost the agent, or the agent the master. */
 function awaitPing(a: AgentContext): void {
   const { master } = a.state
-  master.silence?.cancel()
+  master.pingTimer?.cancel()
   if (!master.isRegistered) return
-  master.silence = a.actor.delay(master.silenceMs, () =>
-    loseMaster(a, `no ping from the master for ${master.silenceMs / 1000} s`),
+  master.pingTimer = a.actor.delay(master.pingTimeoutMs, () =>
+    loseMaster(a, `no ping from the master for ${master.pingTimeoutMs / 1000} s`),
   )
 }
 

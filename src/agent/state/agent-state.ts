@@ -15,7 +15,7 @@ import type { ExecutorInfo, KillPolicy, Task, TaskInfo } from '../../messages/ta
 import type { LaunchedProcess } from '../containers/spec/processes.ts'
 import { Resources } from '../../resources/resources.ts'
 import type { MasterLink } from './master-link.ts'
-import { layOver, type StoredResources } from './stored-resources.ts'
+import { overlay, type StoredResources } from './stored-resources.ts'
 
 /** How many completed frameworks and tasks are kept; the numbers are Mesos'. */
 export const MAX_COMPLETED_FRAMEWORKS = 50
@@ -30,7 +30,7 @@ export const MAX_COMPLETED_TASKS_PER_EXECUTOR = 200
 export type ExecutorState = 'REGISTERING' | 'RUNNING' | 'TERMINATING' | 'TERMINATED'
 
 /** A status that the agent itself gives to a task. */
-export interface AgentVerdict {
+export interface AgentStatus {
   /** TASK_DROPPED and TASK_GONE become TASK_LOST for a framework that is not partition-aware. */
   readonly state: TaskState
   readonly reason: TaskStatusReason
@@ -73,7 +73,7 @@ export interface AgentExecutor {
   /** Undefined while the executor is not connected. */
   connection: ExecutorConnection | undefined
   /** Whether the executor subscribed over HTTP, where each of its calls has a connection of its own. */
-  speaksHttp: boolean
+  usesHttp: boolean
   /** The process of a custom executor, once it is started. */
   process: LaunchedProcess | undefined
   /** Created by a caller that waits for `process`; resolved when the process has started, or the executor has ended. */
@@ -102,7 +102,7 @@ export interface AgentExecutor {
   /** Timeout for the executor to subscribe, or to end. */
   deadline: Timer | undefined
   /** Status for the executor's unfinished tasks; set when the agent knows why the executor ends. */
-  verdict: AgentVerdict | undefined
+  finalStatus: AgentStatus | undefined
 }
 
 /** A terminated executor, retained for display. */
@@ -132,7 +132,7 @@ export interface Drain {
 }
 
 /** Whether the agent is able to launch containers. Only tasks/launch-health.ts changes this. */
-export interface Fitness {
+export interface LaunchHealth {
   /** Why nothing can be launched; undefined while launches work. */
   why: string | undefined
   /** Timer of the next test launch. */
@@ -173,7 +173,7 @@ export class AgentState {
   drainTimer: Timer | undefined
   /** Names of the CNI networks; undefined if they are unknown. */
   networks: readonly string[] | undefined
-  readonly fitness: Fitness = {
+  readonly launchHealth: LaunchHealth = {
     why: undefined,
     next: undefined,
     triedAtMs: Number.NEGATIVE_INFINITY,
@@ -208,7 +208,7 @@ export class AgentState {
 
   /** All that the agent offers. */
   get total(): Resources {
-    return layOver(Resources.of(this.info.resources), this.stored.resources).total
+    return overlay(Resources.of(this.info.resources), this.stored.resources).total
   }
 
   framework(id: string): AgentFramework | undefined {

@@ -25,7 +25,7 @@ export class MasterLink {
   /** Counts all attempts. An attempt that is still running sees by this number that a later one has superseded it. */
   attemptNumber = 0
   firstAttemptAtMs = 0
-  lastComplaintAtMs = Number.NEGATIVE_INFINITY
+  lastWarningAtMs = Number.NEGATIVE_INFINITY
   lastError: 'no answer' | 'no connection' = 'no answer'
   /** Why no leading master is found, for display; undefined if one is known. */
   trouble: () => string | undefined = () => undefined
@@ -33,8 +33,8 @@ export class MasterLink {
   retryMs = 0
   retry: Timer | undefined
   /** Ping timeout: a master that sends no ping for this long is considered lost. */
-  silenceMs = seconds(75)
-  silence: Timer | undefined
+  pingTimeoutMs = seconds(75)
+  pingTimer: Timer | undefined
 
   constructor(first: Pid | undefined, process: string) {
     this.pid = first

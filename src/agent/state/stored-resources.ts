@@ -90,7 +90,7 @@ export interface Total {
 }
 
 /** Lays stored resources over those that the machine has, or `--resources` names. */
-export function layOver(base: Resources, stored: Resources): Total {
+export function overlay(base: Resources, stored: Resources): Total {
   let total = base
   const missing: Resource[] = []
   for (const resource of stored.list()) {
@@ -147,12 +147,12 @@ function wholeDisk(total: Resources, { disk }: Resource): Resources | undefined 
   return free.isEmpty ? undefined : free
 }
 
-export const volumesAmong = (resources: Resources): Resources =>
+export const persistentVolumesIn = (resources: Resources): Resources =>
   resources.filter(({ disk }) => disk?.persistence !== undefined)
 
 /** Persistent volumes by the path of their data, without those that `whyNoVolume` refuses. */
 export function volumesByPath(resources: Resources, workDir: string): Map<string, Resource> {
-  const volumes = volumesAmong(resources)
+  const volumes = persistentVolumesIn(resources)
     .list()
     .filter(volume => whyNoVolume(volume) === undefined)
   return new Map(volumes.map(volume => [volumePath(workDir, volume), volume]))

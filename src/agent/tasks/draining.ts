@@ -20,14 +20,14 @@ import { killTask } from './kill-task.ts'
 import { notifyOfDrain } from './status-updates.ts'
 
 /** The master says how the agent is to be drained; `config` undefined: the agent is in service. */
-export async function followDrain(a: AgentContext, config: DrainConfig | undefined): Promise<void> {
+export async function applyDrain(a: AgentContext, config: DrainConfig | undefined): Promise<void> {
   const { actor, log, state } = a
   const before = state.drain
   if (!config && !before) return
   if (!config || !before || !isSame(config, before.config)) {
     state.drain = config && { config, time_ms: actor.clock.wall() }
     log.info({ ...config }, config ? 'draining started' : 'draining cancelled')
-    await actor.resume(writeDown(a, state.drain))
+    await actor.resume(checkpointDrain(a, state.drain))
   }
   // The master may have changed or cancelled the drain meanwhile.
   if (config && state.drain && isSame(config, state.drain.config)) await drainTasks(a)
@@ -36,7 +36,7 @@ export async function followDrain(a: AgentContext, config: DrainConfig | undefin
 /** Resumes the drain of an earlier agent. */
 export const resumeDrain = drainTasks
 
-async function writeDown(
+async function checkpointDrain(
   { log, options, state }: AgentContext,
   drain: Drain | undefined,
 ): Promise<void> {
@@ -107,10 +107,10 @@ function planKill(
   if (!max) return { delayMs: drainDelayMs(own, 0) }
   const { dockerStopTimeoutMs = 0 } = options.settings
   const defaultMs = Math.max(DEFAULT_KILL_GRACE_MS, dockerStopTimeoutMs)
-  const wanted =
+  const desired =
     own?.grace_period ?? (kind === 'custom' ? undefined : { nanoseconds: defaultMs * 1e6 })
-  const fits = wanted !== undefined && wanted.nanoseconds <= max.nanoseconds
-  const grace = fits ? wanted : max
+  const fits = desired !== undefined && desired.nanoseconds <= max.nanoseconds
+  const grace = fits ? desired : max
   const delayMs = drainDelayMs(own, durationMs(grace), durationMs(max))
   const available = max.nanoseconds - grace.nanoseconds
   const shutdown = shutdownDelayMs(undefined, own) * 1e6

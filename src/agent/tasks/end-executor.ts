@@ -6,14 +6,14 @@
 import { formatDuration } from '../../base/duration.ts'
 import type { AgentContext } from '../context.ts'
 import { describeWaitStatus } from '../machine/processes/wait-status.ts'
-import type { AgentExecutor, AgentVerdict, ExecutorExit } from '../state/agent-state.ts'
-import { clearAway, removeExecutor } from './clear-away.ts'
+import type { AgentExecutor, AgentStatus, ExecutorExit } from '../state/agent-state.ts'
+import { cleanUp, removeExecutor } from './cleanup.ts'
 import { forgetContainers, killExecutor, shutdownGraceMs } from './executor-containers.ts'
 import { disconnectExecutor } from './executor-links.ts'
 import { updateFromAgent } from './status-updates.ts'
 
 /** An executor's last messages may arrive this much later than the news of its end. */
-const LAST_WORDS_MS = 1_000
+const LAST_MESSAGES_MS = 1_000
 /** How long to wait for HTTP calls that are still unread when the SUBSCRIBE stream breaks off. */
 const LAST_CALLS_MS = 100
 /** Stands for the wait status of an executor that never ran. */
@@ -26,7 +26,7 @@ export const NEVER_RAN = -1
 export function endExecutor(
   a: AgentContext,
   executor: AgentExecutor,
-  noted?: Promise<unknown>,
+  checkpointed?: Promise<unknown>,
 ): void {
   if (executor.state === 'TERMINATING' || executor.state === 'TERMINATED') return
   const isConnected = executor.state === 'RUNNING' && executor.connection !== undefined
@@ -34,7 +34,7 @@ export function endExecutor(
   executor.deadline?.cancel()
   if (!isConnected) return killExecutor(a, executor)
   const ask = (): void => executor.connection?.tell({ type: 'SHUTDOWN' })
-  if (noted) void a.actor.resume(noted).then(ask, ask)
+  if (checkpointed) void a.actor.resume(checkpointed).then(ask, ask)
   else ask()
   const graceMs = shutdownGraceMs(a, executor)
   executor.deadline = a.actor.delay(graceMs, () => {
@@ -61,7 +61,7 @@ export function expectExecutor(
     const message = `Executor did not ${what} within ${formatDuration(limitMs)}`
     const fields = { executor_id: executor.id, framework_id: executor.framework.id }
     a.log.warn(fields, `${message}; killing it`)
-    executor.verdict = { state: 'TASK_FAILED', reason: REASON[what], message }
+    executor.finalStatus = { state: 'TASK_FAILED', reason: REASON[what], message }
     executor.state = 'TERMINATING'
     killExecutor(a, executor)
   })
@@ -80,13 +80,13 @@ export function processEnded(
   if (executor.state === 'TERMINATED') return
   executor.state = 'TERMINATING'
   executor.deadline?.cancel()
-  const mayCall = executor.speaksHttp && executor.tasks.size > 0
+  const mayCall = executor.usesHttp && executor.tasks.size > 0
   if (!executor.connection && !mayCall) return executorEnded(a, executor, waitStatus)
-  const waitMs = executor.connection ? LAST_WORDS_MS : LAST_CALLS_MS
+  const waitMs = executor.connection ? LAST_MESSAGES_MS : LAST_CALLS_MS
   executor.deadline = a.actor.delay(waitMs, () => executorEnded(a, executor, waitStatus))
 }
 
-export const failedLaunch = (why: string): AgentVerdict => ({
+export const failedLaunch = (why: string): AgentStatus => ({
   state: 'TASK_FAILED',
   reason: 'REASON_CONTAINER_LAUNCH_FAILED',
   message: `Failed to launch container: ${why}`,
@@ -95,11 +95,11 @@ export const failedLaunch = (why: string): AgentVerdict => ({
 /** The executor could not be started. */
 export function launchFailed(a: AgentContext, executor: AgentExecutor, why: string): Promise<void> {
   a.metrics.count('container_launch_errors')
-  executor.verdict ??= failedLaunch(why)
+  executor.finalStatus ??= failedLaunch(why)
   return executorEnded(a, executor, NEVER_RAN)
 }
 
-const TERMINATED: AgentVerdict = {
+const TERMINATED: AgentStatus = {
   state: 'TASK_FAILED',
   reason: 'REASON_EXECUTOR_TERMINATED',
   message: 'Executor terminated',
@@ -126,7 +126,7 @@ export async function executorEnded(
     reportExit(a, { frameworkId: framework.id, executorId: id, launchedFor, waitStatus })
   }
   if (framework.state === 'RUNNING') {
-    const verdict = executor.verdict ?? TERMINATED
+    const verdict = executor.finalStatus ?? TERMINATED
     // All tasks end in this turn: in a later one, a kill might have ended some already.
     const ended = [...executor.tasks.keys(), ...executor.queued.keys()].map(taskId =>
       updateFromAgent(a, executor, taskId, verdict),
@@ -135,7 +135,7 @@ export async function executorEnded(
   }
   forgetContainers(a, executor)
   if (framework.state === 'TERMINATING') removeExecutor(a, executor)
-  clearAway(a, framework, executor)
+  cleanUp(a, framework, executor)
 }
 
 /** Tells the master that an executor has ended: the master counts what custom and default executors use. */
@@ -153,7 +153,7 @@ export function reportExits(a: AgentContext): void {
   if (!state.master.isRegistered) return
   const exits = state.unreportedExits.splice(0)
   for (const { frameworkId, executorId, launchedFor, waitStatus } of exits) {
-    a.tellMaster('exited_executor', {
+    a.sendToMaster('exited_executor', {
       agent_id: state.info.id!,
       framework_id: { value: frameworkId },
       executor_id: { value: executorId },

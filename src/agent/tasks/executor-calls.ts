@@ -13,7 +13,7 @@ import type { AgentExecutor, ExecutorConnection, TaskKill } from '../state/agent
 import { taskRecord } from '../state/task-record.ts'
 import { endExecutor, executorEnded, expectExecutor, processEnded } from './end-executor.ts'
 import { connectExecutor, linkExecutor } from './executor-links.ts'
-import { type AcknowledgeableStatus, whyInvalid } from './invalid-calls.ts'
+import { type AcknowledgeableStatus, validateCall } from './invalid-calls.ts'
 import { updateFromAgent, updateFromExecutor } from './status-updates.ts'
 
 /** An executor whose connection broke, but whose process goes on, has this long to subscribe again. */
@@ -42,7 +42,7 @@ export function executorCall(a: AgentContext, call: ExecutorCall, from: Pid): Pr
   if (executor.connection?.pid !== from) {
     return log.warn(fields, `${call.type} ignored: the executor is not subscribed`)
   }
-  const why = whyInvalid(call)
+  const why = validateCall(call)
   if (why === undefined) return serveCall(a, executor, call)
   a.metrics.count('invalid_status_updates')
   log.warn(fields, `update ignored: ${why}`)
@@ -78,7 +78,7 @@ export function serveCall(
       const { framework_id, executor_id, message } = call
       const agent_id = a.state.info.id!
       const { data } = message
-      return a.tellMaster('executor_message', { agent_id, framework_id, executor_id, data })
+      return a.sendToMaster('executor_message', { agent_id, framework_id, executor_id, data })
     }
     case 'HEARTBEAT':
       return
@@ -110,7 +110,7 @@ export function shutdownExecutor(
 }
 
 /** Has an executor kill a task. A disconnected executor gets the kill when it reconnects. */
-export function tellKill({ connection, kills }: AgentExecutor, kill: TaskKill): void {
+export function sendKill({ connection, kills }: AgentExecutor, kill: TaskKill): void {
   if (connection) connection.tell({ type: 'KILL', kill })
   else kills.push(kill)
 }
@@ -197,14 +197,14 @@ export async function subscribe(
   const from = connection.pid ?? 'HTTP'
   log[level]({ executor_id: executor.id, framework_id: framework.id, from }, 'executor subscribed')
   // The updates that come with the subscription are recorded now. They are confirmed to the executor after SUBSCRIBED.
-  const kept: Promise<void>[] = []
+  const stored: Promise<void>[] = []
   for (const { status } of call.subscribe.unacknowledged_updates ?? []) {
-    const why = whyInvalid({ ...call, type: 'UPDATE', update: { status } })
+    const why = validateCall({ ...call, type: 'UPDATE', update: { status } })
     if (why !== undefined) continue
-    kept.push(updateFromExecutor(a, executor, status as AcknowledgeableStatus))
+    stored.push(updateFromExecutor(a, executor, status as AcknowledgeableStatus))
   }
   const missed = mayHaveMissed ? dropMissedTasks(a, executor, call) : []
-  kept.push(...missed)
+  stored.push(...missed)
   if (missed.length > 0 && executor.tasks.size === 0 && executor.queued.size === 0) {
     endExecutor(a, executor, Promise.all(missed))
   } else {
@@ -221,7 +221,7 @@ export async function subscribe(
     for (const kill of executor.kills) connection.tell({ type: 'KILL', kill })
   }
   executor.kills.length = 0
-  await Promise.all(kept)
+  await Promise.all(stored)
 }
 
 /**

@@ -50,7 +50,7 @@ export async function resizeContainer(a: AgentContext, executor: AgentExecutor):
     if (hasTerminated()) return
     const fields = { executor_id: executor.id, framework_id: executor.framework.id }
     a.log.error({ ...fields, error: messageOf(error) }, 'failed to resize container')
-    executor.verdict ??= {
+    executor.finalStatus ??= {
       state: 'TASK_FAILED',
       reason: 'REASON_CONTAINER_UPDATE_FAILED',
       message: `Failed to update the resources of the container: ${messageOf(error)}`,

@@ -9,7 +9,7 @@ import type { AgentExecutor, ExecutorConnection } from '../state/agent-state.ts'
 export function connectExecutor(executor: AgentExecutor, connection: ExecutorConnection): void {
   if (executor.connection !== connection) disconnectExecutor(executor)
   executor.connection = connection
-  executor.speaksHttp = connection.pid === undefined
+  executor.usesHttp = connection.pid === undefined
 }
 
 /** Closes the connection to the executor, if there is one. */

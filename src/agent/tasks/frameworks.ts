@@ -4,7 +4,7 @@ import { messageOf } from '../../base/errors.ts'
 import type { ShutdownFramework, UpdateFramework } from '../../messages/agent-registration.ts'
 import type { AgentContext } from '../context.ts'
 import type { AgentFramework } from '../state/agent-state.ts'
-import { removeExecutor, removeFrameworkIfIdle } from './clear-away.ts'
+import { removeExecutor, removeFrameworkIfIdle } from './cleanup.ts'
 import { endExecutor } from './end-executor.ts'
 
 /** The master sends this whenever a scheduler subscribes. The new FrameworkInfo is saved if the framework checkpoints. */

@@ -7,11 +7,11 @@ import type { TaskStatus } from '../../messages/status.ts'
 /** 16 zero bytes do not count as a UUID. */
 const NIL = '00000000-0000-0000-0000-000000000000'
 
-/** The status of an UPDATE that `whyInvalid` finds nothing wrong with. */
+/** The status of an UPDATE that `validateCall` finds nothing wrong with. */
 export type AcknowledgeableStatus = TaskStatus & { readonly uuid: string }
 
 /** The fault in a call; undefined if it is valid. */
-export function whyInvalid(call: ExecutorCall): string | undefined {
+export function validateCall(call: ExecutorCall): string | undefined {
   if (call.type !== 'UPDATE') return undefined
   const { status } = call.update
   const executor = call.executor_id.value

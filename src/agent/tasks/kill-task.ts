@@ -4,7 +4,7 @@ import type { KillTask } from '../../messages/agent-registration.ts'
 import type { AgentContext } from '../context.ts'
 import type { AgentExecutor } from '../state/agent-state.ts'
 import { endExecutor } from './end-executor.ts'
-import { tellKill } from './executor-calls.ts'
+import { sendKill } from './executor-calls.ts'
 import { refuseTask, updateFromAgent } from './status-updates.ts'
 
 export function killTask(
@@ -37,7 +37,7 @@ export function killTask(
   if (!executor.tasks.has(taskId)) return
   // An executor of an earlier agent is REGISTERING until it subscribes again. It gets the kill then.
   if (executor.state !== 'RUNNING' && executor.state !== 'REGISTERING') return
-  tellKill(executor, { task_id, kill_policy })
+  sendKill(executor, { task_id, kill_policy })
 }
 
 /** Ends a task that its executor was not given yet. */

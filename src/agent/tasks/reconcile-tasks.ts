@@ -2,10 +2,10 @@
 
 import type { Reconciliation } from '../../messages/agent-registration.ts'
 import type { AgentContext } from '../context.ts'
-import type { AgentVerdict } from '../state/agent-state.ts'
-import { disownTask, refuseTask } from './status-updates.ts'
+import type { AgentStatus } from '../state/agent-state.ts'
+import { reportUnknownTask, refuseTask } from './status-updates.ts'
 
-const UNKNOWN: AgentVerdict = {
+const UNKNOWN: AgentStatus = {
   state: 'TASK_DROPPED',
   reason: 'REASON_RECONCILIATION',
   message: 'Reconciliation: task unknown to the agent',
@@ -26,7 +26,7 @@ export async function reconcileTasks(
     unknown.map(id =>
       framework
         ? refuseTask(a, framework, id, UNKNOWN)
-        : disownTask(a, framework_id.value, id, UNKNOWN),
+        : reportUnknownTask(a, framework_id.value, id, UNKNOWN),
     ),
   )
 }

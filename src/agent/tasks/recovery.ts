@@ -9,7 +9,7 @@
 // Which of the four cases applies to a task is decided here, before the agent sends any message.
 
 import { isTerminal } from '../../messages/status.ts'
-import type { KillRecord } from '../checkpoint/forms.ts'
+import type { KillRecord } from '../checkpoint/records.ts'
 import type { RecoveredExecutor, RecoveredTask } from '../checkpoint/recover.ts'
 import type { Recovered } from '../checkpoint/recovered.ts'
 import type { LaunchedProcess } from '../containers/spec/processes.ts'
@@ -18,31 +18,34 @@ import type { AdoptedCommand } from '../executors/command-executor.ts'
 import {
   type AgentExecutor,
   type AgentFramework,
-  type AgentVerdict,
+  type AgentStatus,
   hasIncompleteTasks,
 } from '../state/agent-state.ts'
 import { nestedId } from '../state/nested.ts'
 import { StatusUpdateStream } from '../state/status-update-stream.ts'
 import { applyStatus, taskRecord } from '../state/task-record.ts'
-import { clearAway, clearTaskAway } from './clear-away.ts'
+import { cleanUp, cleanUpTask } from './cleanup.ts'
 import { executorEnded, expectExecutor, NEVER_RAN } from './end-executor.ts'
 import { forgetContainers, forgetTaskContainer } from './executor-containers.ts'
 import { addExecutor, adoptCommand, adoptGroups, adoptProcess } from './start-executor.ts'
 import { updateFromAgent } from './status-updates.ts'
 
-const NEVER_LAUNCHED: AgentVerdict = {
+const NEVER_LAUNCHED: AgentStatus = {
   state: 'TASK_DROPPED',
   reason: 'REASON_AGENT_RESTARTED',
   message: 'Task launched during agent restart',
 }
-const GONE: AgentVerdict = {
+const GONE: AgentStatus = {
   state: 'TASK_GONE',
   reason: 'REASON_AGENT_RESTARTED',
   message: 'The container of the task is gone: the machine was restarted',
 }
 
 /** Restores the whole state in this turn. Resolves when the updates of the tasks that are gone are kept. */
-export async function goOn(a: AgentContext, { frameworks, containers }: Recovered): Promise<void> {
+export async function recoverTasks(
+  a: AgentContext,
+  { frameworks, containers }: Recovered,
+): Promise<void> {
   const { log, state } = a
   const found: [AgentExecutor, RecoveredExecutor][] = []
   let tasks = 0
@@ -62,12 +65,12 @@ export async function goOn(a: AgentContext, { frameworks, containers }: Recovere
     },
     'recovered',
   )
-  const goingOn = found.map(([executor, recovered]) =>
-    goOnWithExecutor(a, executor, recovered, containers),
+  const recovering = found.map(([executor, recovered]) =>
+    recoverExecutor(a, executor, recovered, containers),
   )
   // An agent that died before it checkpointed a task leaves a framework without tasks.
-  for (const framework of [...state.frameworks.values()]) clearAway(a, framework, undefined)
-  await Promise.all(goingOn)
+  for (const framework of [...state.frameworks.values()]) cleanUp(a, framework, undefined)
+  await Promise.all(recovering)
 }
 
 function restoreExecutor(
@@ -105,7 +108,7 @@ function restoreTask(
   }
   if (isClosed) {
     executor.completed.push(task)
-    return clearTaskAway(a, executor, taskId)
+    return cleanUpTask(a, executor, taskId)
   }
   a.options.checkpoints.follow(framework.id, taskId, { ...updates, terminal })
   if (isTerminal(task.state)) executor.terminated.set(taskId, task)
@@ -113,7 +116,7 @@ function restoreTask(
   if (records.length > 0) a.updates.restore(stream)
 }
 
-async function goOnWithExecutor(
+async function recoverExecutor(
   a: AgentContext,
   executor: AgentExecutor,
   recovered: RecoveredExecutor,
@@ -124,7 +127,7 @@ async function goOnWithExecutor(
     // All commands of the executor have ended, and their last updates are on disk.
     executor.state = 'TERMINATED'
     forgetContainers(a, executor)
-    return clearAway(a, executor.framework, hasIncompleteTasks(executor) ? undefined : executor)
+    return cleanUp(a, executor.framework, hasIncompleteTasks(executor) ? undefined : executor)
   }
   if (process && executor.kind === 'command') {
     return adoptCommand(
@@ -134,23 +137,23 @@ async function goOnWithExecutor(
     )
   }
   if (process) {
-    expectAgain(a, executor, recovered)
+    expectResubscription(a, executor, recovered)
     // Recovery must not wait for `adoptProcess`, which resolves when the process has ended.
     return a.actor.dispatch(() => adoptProcess(a, executor, process))
   }
   if (executor.kind === 'default') {
-    const isThere = await goOnWithGroups(a, executor, recovered, containers)
-    if (isThere) return
+    const isRecovered = await recoverGroups(a, executor, recovered, containers)
+    if (isRecovered) return
   }
   const hasStarted = [...executor.tasks.values()].some(({ state }) => state !== 'TASK_STAGING')
-  executor.verdict = hasStarted ? GONE : NEVER_LAUNCHED
+  executor.finalStatus = hasStarted ? GONE : NEVER_LAUNCHED
   const fields = { executor_id: executor.id, framework_id: executor.framework.id }
-  a.log.warn(fields, `executor container not found: ${executor.verdict.message}`)
+  a.log.warn(fields, `executor container not found: ${executor.finalStatus.message}`)
   return executorEnded(a, executor, NEVER_RAN)
 }
 
 /** False if nothing is left of the containers of any of the executor's tasks. */
-async function goOnWithGroups(
+async function recoverGroups(
   a: AgentContext,
   executor: AgentExecutor,
   { tasks }: RecoveredExecutor,
@@ -179,11 +182,11 @@ async function goOnWithGroups(
   if (lost.length === executor.tasks.size) return false
   adoptGroups(a, executor, [...groups.values()])
   // All lost tasks end in this turn, so that nothing else ends one of them first.
-  const told = lost.map(taskId => {
+  const reported = lost.map(taskId => {
     const hasStarted = executor.tasks.get(taskId)?.state !== 'TASK_STAGING'
     return updateFromAgent(a, executor, taskId, hasStarted ? GONE : NEVER_LAUNCHED)
   })
-  await Promise.all(told)
+  await Promise.all(reported)
   return true
 }
 
@@ -191,7 +194,11 @@ async function goOnWithGroups(
  * A custom executor has to subscribe again. An executor that has sent no update yet may still be starting, so it gets the full registration
  * timeout.
  */
-function expectAgain(a: AgentContext, executor: AgentExecutor, { tasks }: RecoveredExecutor): void {
+function expectResubscription(
+  a: AgentContext,
+  executor: AgentExecutor,
+  { tasks }: RecoveredExecutor,
+): void {
   const { settings } = a.options
   if (tasks.length > 0 && !executor.wasUsed) {
     return expectExecutor(a, executor, 'register', settings.executorRegistrationTimeoutMs)

@@ -12,7 +12,7 @@ import type { FrameworkInfo } from '../../messages/framework.ts'
 import type { Resource } from '../../messages/resource.ts'
 import type { ExecutorInfo, TaskInfo } from '../../messages/task.ts'
 import { whyNoPathSegment } from '../machine/disk/paths.ts'
-import type { AgentVerdict } from '../state/agent-state.ts'
+import type { AgentStatus } from '../state/agent-state.ts'
 import { otherUser, type UserSwitching, whyNotSwitched } from '../containers/spec/run-as.ts'
 
 export interface RefusalContext {
@@ -27,26 +27,26 @@ export interface RefusalContext {
 }
 
 /** The status of every task that arrives while the agent drains. */
-export const DRAINING: AgentVerdict = {
+export const DRAINING: AgentStatus = {
   state: 'TASK_DROPPED',
   reason: 'REASON_AGENT_DRAINING',
   message: 'Task was received while agent was already draining',
 }
 
-const invalid = (message: string): AgentVerdict => ({
+const invalid = (message: string): AgentStatus => ({
   state: 'TASK_ERROR',
   reason: 'REASON_TASK_INVALID',
   message,
 })
 
-const launchFailed = (message: string): AgentVerdict => ({
+const launchFailed = (message: string): AgentStatus => ({
   state: 'TASK_FAILED',
   reason: 'REASON_CONTAINER_LAUNCH_FAILED',
   message,
 })
 
 /** The first reason found why this task is not run; undefined if it can be. */
-export function whyRefused(task: TaskInfo, context: RefusalContext): AgentVerdict | undefined {
+export function whyRefused(task: TaskInfo, context: RefusalContext): AgentStatus | undefined {
   return (
     malformed(task, context.framework) ??
     unsupportedTask(task, context.agent.isolation) ??
@@ -56,11 +56,11 @@ export function whyRefused(task: TaskInfo, context: RefusalContext): AgentVerdic
 }
 
 /** As `whyRefused`, for a task group, whose tasks name their executor. If one of the tasks cannot be run, none is. */
-export function whyGroupRefused(
+export function validateTaskGroup(
   executor: ExecutorInfo,
   tasks: readonly TaskInfo[],
   context: RefusalContext,
-): AgentVerdict | undefined {
+): AgentStatus | undefined {
   if (executor.type === 'DEFAULT' && executor.container) {
     const what = whyNotInDefaultExecutor(executor.container)
     if (what !== undefined) return unsupported(what)
@@ -83,7 +83,7 @@ export function whyGroupRefused(
   return undefined
 }
 
-function malformed(task: TaskInfo, framework: FrameworkInfo): AgentVerdict | undefined {
+function malformed(task: TaskInfo, framework: FrameworkInfo): AgentStatus | undefined {
   const ids: [string, string | undefined][] = [
     ['task', task.task_id.value],
     ['executor', task.executor?.executor_id.value],
@@ -113,12 +113,12 @@ function malformed(task: TaskInfo, framework: FrameworkInfo): AgentVerdict | und
   return undefined
 }
 
-function malformedId(what: string, id: string | undefined): AgentVerdict | undefined {
+function malformedId(what: string, id: string | undefined): AgentStatus | undefined {
   const why = id === undefined ? undefined : whyNoPathSegment(id)
   return why === undefined ? undefined : invalid(`The ${what} id '${id}' ${why}`)
 }
 
-function unsupportedTask(task: TaskInfo, isolation: Isolation): AgentVerdict | undefined {
+function unsupportedTask(task: TaskInfo, isolation: Isolation): AgentStatus | undefined {
   if (containerOf(task)?.type === 'DOCKER') return undefined
   const noLimits = whyNoLimits(task.limits, isolation)
   // Another agent may be able to enforce the limits, so the task is dropped and not called invalid.
@@ -132,7 +132,7 @@ const containerOf = (task: TaskInfo): ContainerInfo | undefined =>
 const resourcesOf = (...all: readonly (Pick<TaskInfo, 'resources'> | undefined)[]): Resource[] =>
   all.flatMap(each => each?.resources ?? [])
 
-const noContainerizer = (what: string): AgentVerdict => ({
+const noContainerizer = (what: string): AgentStatus => ({
   state: 'TASK_FAILED',
   reason: 'REASON_EXECUTOR_TERMINATED',
   message: `Abnormal executor termination: unknown container; this agent runs no ${what} containers (--containerizers)`,
@@ -141,7 +141,7 @@ const noContainerizer = (what: string): AgentVerdict => ({
 function unsupportedContainer(
   task: TaskInfo,
   { isolation, containerizers = new Set(['mesos']) }: RefusalContext['agent'],
-): AgentVerdict | undefined {
+): AgentStatus | undefined {
   const container = containerOf(task)
   if (container?.type === 'DOCKER') {
     if (!containerizers.has('docker')) return noContainerizer('Docker')
@@ -162,7 +162,7 @@ function unsupportedContainer(
   return unsupportedNetworks(container, resourcesOf(task, task.executor), isolation)
 }
 
-const unsupported = (what: string): AgentVerdict =>
+const unsupported = (what: string): AgentStatus =>
   launchFailed(`Failed to launch container: this agent does not support ${what}`)
 
 /** `resources`: of the executor and all tasks that are to be in the container. */
@@ -170,7 +170,7 @@ function unsupportedNetworks(
   container: ContainerInfo,
   resources: readonly Resource[],
   isolation: Isolation,
-): AgentVerdict | undefined {
+): AgentStatus | undefined {
   const what = whyNoNetworks(container, isolation)
   if (what !== undefined) return unsupported(what)
   const why = whyMalformedNetworks(container, resources)
@@ -180,7 +180,7 @@ function unsupportedNetworks(
 function unsupportedCommand(
   command: CommandInfo | undefined,
   { framework, agent }: RefusalContext,
-): AgentVerdict | undefined {
+): AgentStatus | undefined {
   for (const { name, type, secret } of command?.environment?.variables ?? []) {
     if (type === 'SECRET' && secret?.value === undefined) {
       return launchFailed(

@@ -13,12 +13,12 @@ import {
 } from '../containers/spec/default-container.ts'
 import { persistentVolumes } from '../containers/spec/persistent-volumes.ts'
 import type { AgentContext } from '../context.ts'
-import type { AgentExecutor, AgentFramework, AgentVerdict } from '../state/agent-state.ts'
+import type { AgentExecutor, AgentFramework, AgentStatus } from '../state/agent-state.ts'
 import { commandExecutorInfo } from '../state/task-record.ts'
 import { failedLaunch, reportExit, NEVER_RAN } from './end-executor.ts'
 import { deliverTasks } from './executor-calls.ts'
 import { resizeContainer } from './executor-containers.ts'
-import { DRAINING, whyGroupRefused, whyRefused } from './refusals.ts'
+import { DRAINING, validateTaskGroup, whyRefused } from './refusals.ts'
 import { addExecutor, readyTask, startExecutor } from './start-executor.ts'
 import { showVolumes } from './show-volumes.ts'
 import { refuseTask, updateFromAgent } from './status-updates.ts'
@@ -50,7 +50,7 @@ async function run(a: AgentContext, launch: Launch): Promise<void> {
   const framework = frameworkOf(a, launch)
   if (!framework) return
   const existing = framework.executors.get((described?.executor_id ?? first.task_id).value)
-  const refusal = a.state.drain ? DRAINING : whyNotHere(a, launch, existing)
+  const refusal = a.state.drain ? DRAINING : validateLaunch(a, launch, existing)
   if (refusal) return refuse(a, framework, launch, refusal)
   if (existing) return addTasks(a, existing, launch)
   if (!isNew) return refuse(a, framework, launch, terminated('terminated'))
@@ -112,15 +112,15 @@ function frameworkOf(
 }
 
 /** Why this agent cannot run the tasks; undefined if it can. */
-function whyNotHere(
+function validateLaunch(
   { options: agent }: AgentContext,
   { framework, tasks, isGroup }: Launch,
   existing: AgentExecutor | undefined,
-): AgentVerdict | undefined {
+): AgentStatus | undefined {
   const [first] = tasks
   if (!isGroup) return whyRefused(first, { framework, agent })
   const others = existing && [...existing.tasks.values(), ...existing.queued.values()]
-  return whyGroupRefused(first.executor!, tasks, { framework, agent, ...(others && { others }) })
+  return validateTaskGroup(first.executor!, tasks, { framework, agent, ...(others && { others }) })
 }
 
 /** Adds tasks to an existing executor. */
@@ -134,7 +134,7 @@ async function addTasks(a: AgentContext, executor: AgentExecutor, launch: Launch
     const fields = { framework_id: framework.id, task_id: known.task_id.value }
     return a.log.warn(fields, 'launch ignored: duplicate task id')
   }
-  const verdict = whyNotAdded(a, executor, launch)
+  const verdict = validateAddition(a, executor, launch)
   if (verdict) return refuse(a, framework, launch, verdict)
   queueTasks(executor, launch)
   const resized = resizeContainer(a, executor)
@@ -159,7 +159,7 @@ async function addVolumes(
   a: AgentContext,
   executor: AgentExecutor,
   { resources }: TaskInfo,
-): Promise<AgentVerdict | undefined> {
+): Promise<AgentStatus | undefined> {
   const { processes, workDir } = a.options
   const volumes = persistentVolumes(resources, workDir)
   if (volumes.length === 0 || executor.kind !== 'custom') return undefined
@@ -172,11 +172,11 @@ async function addVolumes(
 }
 
 /** Why an existing executor cannot take these tasks; undefined if it can. */
-function whyNotAdded(
+function validateAddition(
   a: AgentContext,
   executor: AgentExecutor,
   { tasks, launch_executor: isNew = true }: Launch,
-): AgentVerdict | undefined {
+): AgentStatus | undefined {
   const { framework, id: executorId, kind, state } = executor
   const [{ executor: described, task_id }] = tasks
   if (kind === 'command' || !described) {
@@ -198,7 +198,7 @@ function whyNotAdded(
   return undefined
 }
 
-const terminated = (state: string): AgentVerdict => ({
+const terminated = (state: string): AgentStatus => ({
   state: 'TASK_DROPPED',
   reason: 'REASON_EXECUTOR_TERMINATED',
   message: `Executor ${state}`,
@@ -209,7 +209,7 @@ async function refuse(
   a: AgentContext,
   framework: AgentFramework,
   { tasks, launch_executor: isNew = true, launched_for }: Launch,
-  verdict: AgentVerdict,
+  verdict: AgentStatus,
 ): Promise<void> {
   const [first] = tasks
   const executorId = first.executor?.executor_id.value

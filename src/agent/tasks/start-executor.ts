@@ -21,7 +21,7 @@ import { latestRunLink, SANDBOX_MODE, sandboxDir } from '../machine/disk/paths.t
 import {
   type AgentExecutor,
   type AgentFramework,
-  type AgentVerdict,
+  type AgentStatus,
   MAX_COMPLETED_TASKS_PER_EXECUTOR,
 } from '../state/agent-state.ts'
 import {
@@ -36,7 +36,7 @@ import { environmentOf, killExecutor, tasksOf } from './executor-containers.ts'
 import { connectExecutor, linkExecutor } from './executor-links.ts'
 import { showRun } from './show-sandbox.ts'
 import { showVolumes } from './show-volumes.ts'
-import { whyNotStored } from './stored-resources.ts'
+import { checkStoredResources } from './stored-resources.ts'
 
 /** Adds an executor to its framework. Nothing runs yet. */
 export function addExecutor(
@@ -59,7 +59,7 @@ export function addExecutor(
     directory: sandboxDir(options.workDir, place, containerId),
     state: 'REGISTERING',
     connection: undefined,
-    speaksHttp: false,
+    usesHttp: false,
     process: undefined,
     started: undefined,
     waitStatus: undefined,
@@ -74,7 +74,7 @@ export function addExecutor(
     isRecovered: false,
     wasUsed: false,
     deadline: undefined,
-    verdict: undefined,
+    finalStatus: undefined,
   }
   framework.executors.set(id, executor)
   return executor
@@ -90,7 +90,7 @@ export async function startExecutor(a: AgentContext, executor: AgentExecutor): P
   const ready = Promise.all([
     ...[...executor.queued.values()].map(task => readyTask(a, executor, task)),
     saveToken(a, executor),
-    whyNotStored(a, executor.info),
+    checkStoredResources(a, executor.info),
   ])
   try {
     await actor.resume(options.files.makeDirectory(directory, SANDBOX_MODE))
@@ -102,7 +102,7 @@ export async function startExecutor(a: AgentContext, executor: AgentExecutor): P
   showSandbox(a, executor)
   const verdict = (await actor.resume(ready)).find(each => each !== undefined)
   if (verdict) {
-    executor.verdict ??= verdict
+    executor.finalStatus ??= verdict
     return executorEnded(a, executor, NEVER_RAN)
   }
   showVolumes(a, executor)
@@ -124,11 +124,11 @@ export async function readyTask(
   a: AgentContext,
   executor: AgentExecutor,
   task: TaskInfo,
-  last?: () => Promise<AgentVerdict | undefined>,
+  last?: () => Promise<AgentStatus | undefined>,
   resized?: Promise<void>,
-): Promise<AgentVerdict | undefined> {
+): Promise<AgentStatus | undefined> {
   const { framework, unready } = executor
-  const stored = whyNotStored(a, task)
+  const stored = checkStoredResources(a, task)
   if (!framework.info.checkpoint && !stored && !resized) return undefined
   unready.add(task.task_id.value)
   // A task that cannot run stays in `unready`, so that it is not sent to the executor before its failure is reported.
@@ -143,7 +143,7 @@ async function saveTask(
   a: AgentContext,
   executor: AgentExecutor,
   task: TaskInfo,
-): Promise<AgentVerdict | undefined> {
+): Promise<AgentStatus | undefined> {
   const { framework, info, kind, launchedFor } = executor
   if (!framework.info.checkpoint) return undefined
   const record = kind === 'command' ? undefined : { kind, info, launched_for: launchedFor }
@@ -152,11 +152,11 @@ async function saveTask(
     await a.options.checkpoints.task(runOf(a, executor), framework.info, record, task, group)
     return undefined
   } catch (error) {
-    return unsavedBecause(a, error)
+    return checkpointFailure(a, error)
   }
 }
 
-function unsavedBecause({ metrics }: AgentContext, error: unknown): AgentVerdict {
+function checkpointFailure({ metrics }: AgentContext, error: unknown): AgentStatus {
   metrics.count('container_launch_errors')
   return failedLaunch(`failed to checkpoint the task: ${messageOf(error)}`)
 }
@@ -165,14 +165,14 @@ function unsavedBecause({ metrics }: AgentContext, error: unknown): AgentVerdict
 async function saveToken(
   a: AgentContext,
   executor: AgentExecutor,
-): Promise<AgentVerdict | undefined> {
+): Promise<AgentStatus | undefined> {
   const token = tokenOf(a, executor)
   if (token === undefined || !survives(executor)) return undefined
   try {
     await a.options.checkpoints.token(runOf(a, executor), token)
     return undefined
   } catch (error) {
-    return unsavedBecause(a, error)
+    return checkpointFailure(a, error)
   }
 }
 
@@ -323,7 +323,7 @@ async function watchProcess(
   if (limitation) {
     const { reason, message, resources } = limitation
     const limited = { resources: [...resources] }
-    executor.verdict ??= { state: 'TASK_FAILED', reason, message, limitation: limited }
+    executor.finalStatus ??= { state: 'TASK_FAILED', reason, message, limitation: limited }
   }
   return processEnded(a, executor, waitStatus)
 }

@@ -9,12 +9,12 @@ import { isTerminal, stateFor, type TaskState, type TaskStatus } from '../../mes
 import { withinSize } from '../../messages/status-size.ts'
 import type { Task } from '../../messages/task.ts'
 import type { AgentContext } from '../context.ts'
-import type { AgentExecutor, AgentFramework, AgentVerdict, Drain } from '../state/agent-state.ts'
+import type { AgentExecutor, AgentFramework, AgentStatus, Drain } from '../state/agent-state.ts'
 import type { AcknowledgeableUpdate } from '../state/status-update-stream.ts'
 import { applyStatus, refusedRecord, taskRecord } from '../state/task-record.ts'
 import type { UpdateResult } from '../state/task-status-update-manager.ts'
-import { clearAway, clearTaskAway, completeTask } from './clear-away.ts'
-import { launchHasFailed } from './fitness.ts'
+import { cleanUp, cleanUpTask, completeTask } from './cleanup.ts'
+import { onLaunchFailure } from './launch-health.ts'
 import { resizeContainer } from './executor-containers.ts'
 
 type AcknowledgeableStatus = TaskStatus & { readonly uuid: string }
@@ -25,16 +25,16 @@ export async function updateFromExecutor(
   executor: AgentExecutor,
   given: AcknowledgeableStatus,
 ): Promise<void> {
-  if (!wasGiven(executor, given.task_id.value)) return disregard(a, executor, given)
+  if (!wasGiven(executor, given.task_id.value)) return ignoreUpdate(a, executor, given)
   a.metrics.count('valid_status_updates')
   const kept = withinSize(given)
   const status: TaskStatus = {
     // Over HTTP the status has an executor id only if the executor sets one, as in Mesos.
-    ...(!executor.speaksHttp && { executor_id: executor.info.executor_id }),
+    ...(!executor.usesHttp && { executor_id: executor.info.executor_id }),
     ...kept,
     container_status: containerStatus(a, executor, kept),
   }
-  await take(a, executor.framework, executor, status, given.uuid)
+  await acceptUpdate(a, executor.framework, executor, status, given.uuid)
 }
 
 /** An update from the agent itself, about a task that an executor has. */
@@ -42,10 +42,10 @@ export async function updateFromAgent(
   a: AgentContext,
   executor: AgentExecutor,
   taskId: string,
-  verdict: AgentVerdict,
+  verdict: AgentStatus,
 ): Promise<void> {
   const status = statusOf(a, executor.framework, taskId, verdict, executor.info.executor_id)
-  await take(a, executor.framework, executor, status, status.uuid)
+  await acceptUpdate(a, executor.framework, executor, status, status.uuid)
 }
 
 /** Tells the scheduler that a drain will kill this running task. Repeats the task's last status. */
@@ -60,7 +60,7 @@ export async function notifyOfDrain(
     ...task.statuses?.at(-1),
     ...statusOf(a, executor.framework, task.task_id.value, verdict, executor.info.executor_id),
   }
-  await take(a, executor.framework, executor, status, status.uuid)
+  await acceptUpdate(a, executor.framework, executor, status, status.uuid)
 }
 
 /**
@@ -71,7 +71,7 @@ export async function refuseTask(
   a: AgentContext,
   framework: AgentFramework,
   taskId: string,
-  verdict: AgentVerdict,
+  verdict: AgentStatus,
   executorId?: ExecutorID,
 ): Promise<void> {
   const status = statusOf(a, framework, taskId, verdict, executorId)
@@ -80,19 +80,19 @@ export async function refuseTask(
     { framework_id: framework.id, task_id: taskId, state: status.state, reason: verdict.reason },
     `task refused: ${verdict.message}`,
   )
-  const result = await take(a, framework, undefined, status, status.uuid)
+  const result = await acceptUpdate(a, framework, undefined, status, status.uuid)
   if (result === 'kept') return a.metrics.ended(status.state)
   // There is an earlier update that ends this task. So this one is not sent, and nobody will acknowledge it.
   framework.refused.delete(taskId)
-  clearAway(a, framework, undefined)
+  cleanUp(a, framework, undefined)
 }
 
 /** An update about a task of a framework that this agent does not know. */
-export async function disownTask(
+export async function reportUnknownTask(
   a: AgentContext,
   frameworkId: string,
   taskId: string,
-  verdict: AgentVerdict,
+  verdict: AgentStatus,
 ): Promise<void> {
   const status = statusOf(a, a.state.framework(frameworkId), taskId, verdict, undefined)
   await a.actor.resume(a.updates.update(updateOf(a, frameworkId, undefined, status, status.uuid)))
@@ -113,7 +113,7 @@ export function forwardUpdate(a: AgentContext, update: AcknowledgeableUpdate): v
     task.status_update_state = update.status.state
     task.status_update_uuid = update.uuid
   }
-  a.tellMaster('status_update', { update: { ...update, latest_state: latest } })
+  a.sendToMaster('status_update', { update: { ...update, latest_state: latest } })
 }
 
 /** The scheduler has acknowledged an update. */
@@ -137,12 +137,12 @@ export async function updateAcknowledged(
   if (executor && task) {
     executor.terminated.delete(taskId)
     completeTask(a, executor, task)
-    if (executor.kind !== 'command') clearTaskAway(a, executor, taskId)
+    if (executor.kind !== 'command') cleanUpTask(a, executor, taskId)
   } else framework.refused.delete(taskId)
-  clearAway(a, framework, executor)
+  cleanUp(a, framework, executor)
 }
 
-async function take(
+async function acceptUpdate(
   a: AgentContext,
   framework: AgentFramework,
   executor: AgentExecutor | undefined,
@@ -160,7 +160,7 @@ async function take(
   }
   if (executor) record(a, executor, complete)
   const { message, reason } = complete
-  if (reason === 'REASON_CONTAINER_LAUNCH_FAILED') launchHasFailed(a)
+  if (reason === 'REASON_CONTAINER_LAUNCH_FAILED') onLaunchFailure(a)
   log.info(
     {
       task_id: taskId,
@@ -207,7 +207,11 @@ function confirm({ connection }: AgentExecutor, { task_id }: TaskStatus, uuid: s
  * end already. Passing the update on would end a running task, or end a task twice; keeping it until it is acknowledged would fill the
  * memory with updates that nobody waits for.
  */
-function disregard(a: AgentContext, executor: AgentExecutor, status: AcknowledgeableStatus): void {
+function ignoreUpdate(
+  a: AgentContext,
+  executor: AgentExecutor,
+  status: AcknowledgeableStatus,
+): void {
   a.metrics.count('invalid_status_updates')
   const fields = {
     executor_id: executor.id,
@@ -215,7 +219,7 @@ function disregard(a: AgentContext, executor: AgentExecutor, status: Acknowledge
     task_id: status.task_id.value,
     state: status.state,
   }
-  a.complain(repeats =>
+  a.limitWarnings(repeats =>
     a.log.warn(
       { ...fields, ...repeats },
       'update ignored: the executor does not have this task, or its end is acknowledged',
@@ -264,7 +268,7 @@ function statusOf(
   { actor, state: { info } }: AgentContext,
   framework: AgentFramework | undefined,
   taskId: string,
-  { state, reason, message, limitation }: AgentVerdict,
+  { state, reason, message, limitation }: AgentStatus,
   executorId: ExecutorID | undefined,
 ): AcknowledgeableStatus {
   return {

@@ -6,8 +6,8 @@ import { describe } from '../../resources/format.ts'
 import { Resources } from '../../resources/resources.ts'
 import type { AgentContext } from '../context.ts'
 import { volumePath, whyNoVolume } from '../machine/disk/volume-paths.ts'
-import type { AgentState, AgentVerdict } from '../state/agent-state.ts'
-import { volumesAmong, volumesByPath } from '../state/stored-resources.ts'
+import type { AgentState, AgentStatus } from '../state/agent-state.ts'
+import { persistentVolumesIn, volumesByPath } from '../state/stored-resources.ts'
 
 /** A task or an executor. */
 type User = Pick<TaskInfo, 'resources'>
@@ -16,16 +16,16 @@ type User = Pick<TaskInfo, 'resources'>
  * Resolves with why a task or an executor cannot use its resources, when all operations that came before it are done. Undefined if it uses
  * nothing that operations make.
  */
-export function whyNotStored(
+export function checkStoredResources(
   a: AgentContext,
   user: User,
-): Promise<AgentVerdict | undefined> | undefined {
-  const wanted = madePart(user)
-  return wanted.isEmpty ? undefined : whenIdle(a, user, wanted)
+): Promise<AgentStatus | undefined> | undefined {
+  const required = storedPart(user)
+  return required.isEmpty ? undefined : whenIdle(a, user, required)
 }
 
 /** Resources that operations make. */
-function madePart({ resources = [] }: User): Resources {
+function storedPart({ resources = [] }: User): Resources {
   // Most tasks have only plain resources, and need no look at each kind.
   const isPlain = resources.every(
     ({ disk, reservation, reservations = [] }) =>
@@ -37,13 +37,13 @@ function madePart({ resources = [] }: User): Resources {
 async function whenIdle(
   { actor, options, state }: AgentContext,
   user: User,
-  wanted: Resources,
-): Promise<AgentVerdict | undefined> {
+  required: Resources,
+): Promise<AgentStatus | undefined> {
   const { stored } = state
   stored.undecided.add(user)
   await actor.resume(stored.idle)
-  const volumes = volumesAmong(wanted)
-  const others = wanted.subtract(volumes)
+  const volumes = persistentVolumesIn(required)
+  const others = required.subtract(volumes)
   const known = volumesByPath(stored.resources, options.workDir)
   // A task may see a volume at another place than the one that was named when the volume was made. If the sizes differ, a resize did not
   // happen, and the master offers the volume at its real size.
@@ -56,7 +56,7 @@ async function whenIdle(
     )
   if (!hasVolumes || !stored.resources.contains(others)) {
     return unknown(
-      `The checkpointed resources being used by the task or task group are unknown to the agent: ${describe(wanted)}`,
+      `The checkpointed resources being used by the task or task group are unknown to the agent: ${describe(required)}`,
     )
   }
   const left = others.isEmpty ? others : stored.resources.subtract(inUse(state))
@@ -69,7 +69,7 @@ async function whenIdle(
   return undefined
 }
 
-const unknown = (message: string): AgentVerdict => ({
+const unknown = (message: string): AgentStatus => ({
   state: 'TASK_DROPPED',
   reason: 'REASON_RESOURCES_UNKNOWN',
   message,
@@ -82,5 +82,5 @@ function inUse({ frameworks, stored }: AgentState): Resources {
     .flatMap(({ executors }) => [...executors.values()])
     .filter(({ state }) => state !== 'TERMINATED')
     .flatMap(({ info, queued, tasks }): User[] => [info, ...queued.values(), ...tasks.values()])
-  return Resources.sum(users.filter(user => !stored.undecided.has(user)).map(madePart))
+  return Resources.sum(users.filter(user => !stored.undecided.has(user)).map(storedPart))
 }

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { MemberOptions } from '../../actors/trust/shared-secret.ts'
-import { whyNoSocketPath } from '../../agent/executors/flags.ts'
+import { validateSocketPath } from '../../agent/executors/flags.ts'
 import {
   type AgentFlags,
   agentFlagErrors,
@@ -101,7 +101,7 @@ function executorSocketPath(flags: AgentFlags, runtimeDir: string): string | und
   if (!flags.http_executor_domain_sockets) return undefined
   if (flags.domain_socket_location !== undefined) return resolve(flags.domain_socket_location)
   const path = join(runtimeDir, 'agent.sock')
-  const why = whyNoSocketPath(path)
+  const why = validateSocketPath(path)
   if (why === undefined) return path
   throw new UserError(
     'invalid_flags',

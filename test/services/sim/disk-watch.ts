@@ -1,7 +1,7 @@
 // Volumes as the simulated machines have them. Tasks write generation numbers to them, and the data
 // judge is told what they find.
 
-import { StoredRecord } from '../../../src/agent/checkpoint/forms.ts'
+import { StoredRecord } from '../../../src/agent/checkpoint/records.ts'
 import { fromOneLine } from '../../../src/agent/checkpoint/lines.ts'
 import { storedResourcesPath } from '../../../src/agent/machine/disk/meta-paths.ts'
 import { checked } from '../../../src/base/checked.ts'

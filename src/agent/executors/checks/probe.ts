@@ -41,7 +41,7 @@ export function failureCause(result: ProbeResult | undefined): string {
 }
 
 /** How often a probe is made, and how long it may take, in milliseconds. Without a timeout `timeoutMs` is Infinity. */
-export interface Pace {
+export interface ProbeTiming {
   readonly delayMs: number
   readonly intervalMs: number
   readonly timeoutMs: number
@@ -58,7 +58,11 @@ const MIN_INTERVAL_MS = 10
 
 type Times = Pick<CheckInfo, 'delay_seconds' | 'interval_seconds' | 'timeout_seconds'>
 
-export function paceOf({ delay_seconds, interval_seconds, timeout_seconds }: Times): Pace {
+export function probeTiming({
+  delay_seconds,
+  interval_seconds,
+  timeout_seconds,
+}: Times): ProbeTiming {
   const timeoutMs = (timeout_seconds ?? DEFAULT_TIMEOUT_S) * MS
   return {
     delayMs: (delay_seconds ?? DEFAULT_DELAY_S) * MS,
@@ -101,7 +105,7 @@ export function checkProbe({ type, command, http, tcp }: CheckInfo): Probe | und
   return type && tcp && { type, host, port: tcp.port }
 }
 
-const GOOD_STATUS = { from: 200, to: 399 }
+const HEALTHY_STATUS = { from: 200, to: 399 }
 
 /** `result`: undefined if there was none in time. */
 export function isHealthy(result: ProbeResult | undefined, { http }: HealthCheck): boolean {
@@ -115,9 +119,9 @@ export function isHealthy(result: ProbeResult | undefined, { http }: HealthCheck
       return result.succeeded
     case 'HTTP': {
       const { statusCode } = result
-      const wanted = http?.statuses ?? []
-      if (wanted.length > 0) return wanted.includes(statusCode)
-      return statusCode >= GOOD_STATUS.from && statusCode <= GOOD_STATUS.to
+      const expected = http?.statuses ?? []
+      if (expected.length > 0) return expected.includes(statusCode)
+      return statusCode >= HEALTHY_STATUS.from && statusCode <= HEALTHY_STATUS.to
     }
   }
 }

@@ -4,7 +4,7 @@ import type { HostPort } from '../../machine/processes/sockets.ts'
 import type { Probe, ProbeResult } from './probe.ts'
 
 /** The task that a probe is about. */
-export interface Probed {
+export interface ProbeTarget {
   readonly containerId: string
   /** Id of the task's framework. Probes are limited per framework, so that one framework cannot starve the others. */
   readonly framework: string
@@ -23,7 +23,7 @@ export interface Probes {
    */
   ask(
     probe: Probe,
-    task: Probed,
+    task: ProbeTarget,
     stop: AbortSignal,
     begun: () => void,
   ): Promise<ProbeResult | undefined>
@@ -40,38 +40,38 @@ interface Waiting {
  */
 export class BoundedProbes implements Probes {
   readonly #probes: Probes
-  readonly #most: number
-  readonly #mostOfOne: number
+  readonly #max: number
+  readonly #maxPerFramework: number
   /** The framework of each probe that is being made. */
-  readonly #asked: string[] = []
+  readonly #running: string[] = []
   readonly #waiting = new Set<Waiting>()
 
-  constructor(probes: Probes, most: number, mostOfOne: number) {
+  constructor(probes: Probes, max: number, maxPerFramework: number) {
     this.#probes = probes
-    this.#most = most
-    this.#mostOfOne = mostOfOne
+    this.#max = max
+    this.#maxPerFramework = maxPerFramework
   }
 
   async ask(
     probe: Probe,
-    task: Probed,
+    task: ProbeTarget,
     stop: AbortSignal,
     begun: () => void,
   ): Promise<ProbeResult | undefined> {
     const { framework } = task
-    if (!(await this.#turn(framework, stop))) return undefined
+    if (!(await this.#acquire(framework, stop))) return undefined
     try {
       return await this.#probes.ask(probe, task, stop, begun)
     } finally {
-      this.#leave(framework)
+      this.#release(framework)
     }
   }
 
   /** Waits for a turn. False if the probe was given up meanwhile. */
-  async #turn(framework: string, stop: AbortSignal): Promise<boolean> {
+  async #acquire(framework: string, stop: AbortSignal): Promise<boolean> {
     if (stop.aborted) return false
-    if (this.#mayAsk(framework)) {
-      this.#asked.push(framework)
+    if (this.#hasSlot(framework)) {
+      this.#running.push(framework)
       return true
     }
     return new Promise(resolve => {
@@ -87,16 +87,16 @@ export class BoundedProbes implements Probes {
     })
   }
 
-  #mayAsk(framework: string): boolean {
-    const ofOne = this.#asked.filter(each => each === framework)
-    return this.#asked.length < this.#most && ofOne.length < this.#mostOfOne
+  #hasSlot(framework: string): boolean {
+    const ofOne = this.#running.filter(each => each === framework)
+    return this.#running.length < this.#max && ofOne.length < this.#maxPerFramework
   }
 
-  #leave(framework: string): void {
-    this.#asked.splice(this.#asked.indexOf(framework), 1)
+  #release(framework: string): void {
+    this.#running.splice(this.#running.indexOf(framework), 1)
     for (const waiting of this.#waiting) {
-      if (!this.#mayAsk(waiting.framework)) continue
-      this.#asked.push(waiting.framework)
+      if (!this.#hasSlot(waiting.framework)) continue
+      this.#running.push(waiting.framework)
       waiting.go()
       return
     }

@@ -12,9 +12,9 @@ import { exitCodeOf } from '../../machine/processes/wait-status.ts'
 import { connectWithin } from './connect-within.ts'
 import { ListenerCheck, portConflict } from './port-conflicts.ts'
 import type { Probe, ProbeResult } from './probe.ts'
-import { BoundedProbes, type Probed, type Probes } from './probes.ts'
+import { BoundedProbes, type ProbeTarget, type Probes } from './probes.ts'
 
-type Asked = Pick<Processes, 'exec' | 'networkEntrance' | 'pids'>
+type ContainerAccess = Pick<Processes, 'exec' | 'networkEntrance' | 'pids'>
 
 interface PortChecks {
   readonly agentIp: string
@@ -23,36 +23,36 @@ interface PortChecks {
 
 /** How many probes are made at a time, in total and per framework. A command costs a process. */
 const MAX_PROBES = 32
-const MAX_PROBES_OF_ONE = 16
+const MAX_PROBES_PER_FRAMEWORK = 16
 
 /**
  * Probes for all tasks of an agent. `processes` runs commands in their containers. With `ports`,
  * other processes on the ports of tasks are detected (`--check_task_ports`).
  */
-export function systemProbes(processes: Asked, ports?: PortChecks): Probes {
+export function systemProbes(processes: ContainerAccess, ports?: PortChecks): Probes {
   const probes = new SystemProbes(processes, ports)
-  const bounded = new BoundedProbes(probes, MAX_PROBES, MAX_PROBES_OF_ONE)
+  const bounded = new BoundedProbes(probes, MAX_PROBES, MAX_PROBES_PER_FRAMEWORK)
   return {
     ask: (...args) => bounded.ask(...args),
     ...(ports && { portConflict: wanted => portConflict(wanted, ports.agentIp) }),
   }
 }
 
-const OF_SIGNAL = -1
+const SIGNALLED = -1
 
 class SystemProbes implements Probes {
-  readonly #processes: Asked
+  readonly #processes: ContainerAccess
   readonly #ports: PortChecks | undefined
-  readonly #listeners = new WeakMap<Probed, ListenerCheck>()
+  readonly #listeners = new WeakMap<ProbeTarget, ListenerCheck>()
 
-  constructor(processes: Asked, ports: PortChecks | undefined) {
+  constructor(processes: ContainerAccess, ports: PortChecks | undefined) {
     this.#ports = ports
     this.#processes = processes
   }
 
   async ask(
     probe: Probe,
-    task: Probed,
+    task: ProbeTarget,
     stop: AbortSignal,
     begun: () => void,
   ): Promise<ProbeResult | undefined> {
@@ -63,12 +63,12 @@ class SystemProbes implements Probes {
           return await this.#command(probe, task, stop)
         case 'HTTP': {
           const statusCode = await this.#status(probe, task, stop)
-          return (await this.#foreignAnswer(probe, task)) ?? { type: 'HTTP', statusCode }
+          return (await this.#foreignListener(probe, task)) ?? { type: 'HTTP', statusCode }
         }
         case 'TCP': {
           const succeeded = await this.#connects(probe, task, stop)
           return (
-            (succeeded && (await this.#foreignAnswer(probe, task))) || { type: 'TCP', succeeded }
+            (succeeded && (await this.#foreignListener(probe, task))) || { type: 'TCP', succeeded }
           )
         }
       }
@@ -78,9 +78,9 @@ class SystemProbes implements Probes {
   }
 
   /** The result if the answer came from a process that took the task's port after the launch. */
-  async #foreignAnswer(
+  async #foreignListener(
     { host, port }: Extract<Probe, { type: 'HTTP' | 'TCP' }>,
-    task: Probed,
+    task: ProbeTarget,
   ): Promise<ProbeResult | undefined> {
     const { containerId, ownPorts = [] } = task
     if (!this.#ports || !ownPorts.some(({ number }) => number === port)) return undefined
@@ -97,25 +97,25 @@ class SystemProbes implements Probes {
 
   async #command(
     { command }: Extract<Probe, { type: 'COMMAND' }>,
-    { containerId, env }: Probed,
+    { containerId, env }: ProbeTarget,
     stop: AbortSignal,
   ): Promise<ProbeResult | undefined> {
     const whole = commandEnvironment(env, command)
     const spec = { containerId, ...commandLine(command), env: whole, command }
     const waitStatus = await this.#processes.exec?.(spec, stop)
     if (waitStatus === undefined || stop.aborted) return undefined
-    return { type: 'COMMAND', exitCode: exitCodeOf(waitStatus) ?? OF_SIGNAL }
+    return { type: 'COMMAND', exitCode: exitCodeOf(waitStatus) ?? SIGNALLED }
   }
 
   async #status(
     probe: Extract<Probe, { type: 'HTTP' }>,
-    { containerId }: Probed,
+    { containerId }: ProbeTarget,
     stop: AbortSignal,
   ): Promise<number> {
     const page = { ...probe, client: 'mesos-agent' }
-    const entrance = this.#processes.networkEntrance?.(containerId)
-    if (!entrance) return probeStatus(page, stop)
-    const socket = await connectWithin(entrance, probe, stop)
+    const nsenterArgv = this.#processes.networkEntrance?.(containerId)
+    if (!nsenterArgv) return probeStatus(page, stop)
+    const socket = await connectWithin(nsenterArgv, probe, stop)
     try {
       return await probeStatus(page, stop, socket)
     } finally {
@@ -125,13 +125,13 @@ class SystemProbes implements Probes {
 
   async #connects(
     probe: Extract<Probe, { type: 'TCP' }>,
-    { containerId }: Probed,
+    { containerId }: ProbeTarget,
     stop: AbortSignal,
   ): Promise<boolean> {
-    const entrance = this.#processes.networkEntrance?.(containerId)
-    if (!entrance) return probeTcp(probe, stop)
+    const nsenterArgv = this.#processes.networkEntrance?.(containerId)
+    if (!nsenterArgv) return probeTcp(probe, stop)
     try {
-      const socket = await connectWithin(entrance, probe, stop)
+      const socket = await connectWithin(nsenterArgv, probe, stop)
       socket.destroy()
       return true
     } catch {

@@ -17,16 +17,16 @@ import {
   graceMsOf,
   healthProbe,
   isHealthy,
-  type Pace,
-  paceOf,
+  type ProbeTiming,
+  probeTiming,
   type Probe,
   type ProbeResult,
 } from './probe.ts'
-import type { Probed, Probes } from './probes.ts'
+import type { ProbeTarget, Probes } from './probes.ts'
 
 export interface TaskChecksOptions {
   readonly task: Pick<TaskInfo, 'check' | 'health_check'>
-  readonly probed: Probed
+  readonly probed: ProbeTarget
   readonly probes: Probes
   readonly clock: Pick<Clock, 'now' | 'delay'>
   /** `resume` of the actor that has the task. */
@@ -57,14 +57,14 @@ export class TaskChecks {
    * The check fields of a task status. Only TASK_RUNNING carries results, except that TASK_KILLED reports bad health, because that may be
    * the reason for the kill.
    */
-  saidIn(state: TaskState): Pick<TaskStatus, 'healthy' | 'check_status'> {
+  statusFields(state: TaskState): Pick<TaskStatus, 'healthy' | 'check_status'> {
     const { healthy } = this.#health
     const isRunning = state === 'TASK_RUNNING'
-    const isSaid = isRunning || (state === 'TASK_KILLED' && healthy === false)
+    const isReported = isRunning || (state === 'TASK_KILLED' && healthy === false)
     const { check } = this.#o.task
     const checked = isRunning ? this.#checked : check && checkStatus(check.type, undefined)
     return {
-      ...(isSaid && healthy !== undefined && { healthy }),
+      ...(isReported && healthy !== undefined && { healthy }),
       ...(checked && { check_status: checked }),
     }
   }
@@ -74,7 +74,7 @@ export class TaskChecks {
     const { check, health_check: health } = this.#o.task
     const healthy = health && healthProbe(health)
     if (health && healthy) {
-      this.#repeat(healthy, paceOf(health), startedAtMs, result => {
+      this.#repeat(healthy, probeTiming(health), startedAtMs, result => {
         const sinceMs = this.#o.clock.now() - startedAtMs
         const rule = { consecutiveFailures: failuresOf(health) }
         const good = isHealthy(result, health)
@@ -85,7 +85,7 @@ export class TaskChecks {
     }
     const probe = check && checkProbe(check)
     if (!check || !probe) return
-    this.#repeat(probe, paceOf(check), startedAtMs, result => {
+    this.#repeat(probe, probeTiming(check), startedAtMs, result => {
       const status = checkStatus(check.type, result)
       if (JSON.stringify(status) === JSON.stringify(this.#checked)) return
       this.#checked = status
@@ -100,21 +100,21 @@ export class TaskChecks {
 
   #repeat(
     probe: Probe,
-    pace: Pace,
+    timing: ProbeTiming,
     startedAtMs: number,
     take: (result: ProbeResult | undefined) => void,
   ): void {
     const { clock } = this.#o
-    const again = async (): Promise<void> => {
-      const result = await this.#ask(probe, pace.timeoutMs)
+    const poll = async (): Promise<void> => {
+      const result = await this.#run(probe, timing.timeoutMs)
       if (this.#stop.signal.aborted) return
       take(result)
-      if (!this.#stop.signal.aborted) this.#in(pace.intervalMs, () => void again())
+      if (!this.#stop.signal.aborted) this.#schedule(timing.intervalMs, () => void poll())
     }
-    this.#in(Math.max(0, startedAtMs + pace.delayMs - clock.now()), () => void again())
+    this.#schedule(Math.max(0, startedAtMs + timing.delayMs - clock.now()), () => void poll())
   }
 
-  async #ask(probe: Probe, timeoutMs: number): Promise<ProbeResult | undefined> {
+  async #run(probe: Probe, timeoutMs: number): Promise<ProbeResult | undefined> {
     const { probes, probed, resume } = this.#o
     const stop = new AbortController()
     const abort = (): void => stop.abort()
@@ -124,7 +124,7 @@ export class TaskChecks {
       // The timeout starts when the probe leaves the queue: waiting for other probes is not the task's fault.
       const begun = (): void => {
         if (!Number.isFinite(timeoutMs)) return
-        timer = this.#in(timeoutMs, () => {
+        timer = this.#schedule(timeoutMs, () => {
           abort()
           resolve(undefined)
         })
@@ -137,7 +137,7 @@ export class TaskChecks {
     return result
   }
 
-  #in(ms: number, act: () => void): Timer {
+  #schedule(ms: number, act: () => void): Timer {
     const timer = this.#o.clock.delay(ms, () => {
       this.#timers.delete(timer)
       act()

@@ -22,7 +22,7 @@ import {
   whyMalformedNetworks,
   whyNoNetworks,
 } from '../../../../src/agent/containers/spec/network-demands.ts'
-import { whyGroupRefused, whyRefused } from '../../../../src/agent/tasks/refusals.ts'
+import { validateTaskGroup, whyRefused } from '../../../../src/agent/tasks/refusals.ts'
 import { collectingLogger, silentLogger } from '../../../../src/base/log.ts'
 import type { ContainerInfo, NetworkInfo } from '../../../../src/messages/container.ts'
 import type { ExecutorInfo, TaskInfo } from '../../../../src/messages/task.ts'
@@ -268,7 +268,7 @@ t.test('rejects unsupported networks of tasks and task groups', async t => {
   const group = (container: ContainerInfo, others: TaskInfo[] = []) => {
     const executor: ExecutorInfo = { executor_id: { value: 'e' }, type: 'DEFAULT', container }
     const tasks = [task({ resources: ports(8000, 8000) })]
-    return whyGroupRefused(executor, tasks, { ...context, others })
+    return validateTaskGroup(executor, tasks, { ...context, others })
   }
   t.equal(group(joining(mapping(8000))), undefined, 'a port of one of its tasks')
   t.match(group(joining(mapping(8001))), { message: /Port \[8001\]/ })

@@ -14,7 +14,7 @@ import type { Task } from '../../messages/task.ts'
 import { showRun } from './show-sandbox.ts'
 
 /** To be called after the running tasks are recovered. `past`: the oldest first. */
-export function recall(a: AgentContext, past: readonly PastTask[]): void {
+export function restoreCompleted(a: AgentContext, past: readonly PastTask[]): void {
   const { state } = a
   const runs = new Map<string, PastTask[]>()
   for (const record of past) {

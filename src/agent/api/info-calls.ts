@@ -13,13 +13,13 @@ import { filesOf } from './files.ts'
 import { agentOf, executorsOf, frameworksOf, operationsOf, tasksOf } from './state-calls.ts'
 
 /** The log level and the metrics of the agent's process, which API calls read and set. */
-export interface ProcessFacts {
+export interface ProcessInfo {
   readonly logLevel: Pick<LogLevel, 'verbosity' | 'set'>
   /** Metrics whose values are not known after `timeoutMs` are left out. */
   metrics(timeoutMs: number | undefined): Promise<Readonly<Record<string, number>>>
 }
 
-export type ReadingCall = Extract<
+export type InfoCall = Extract<
   AgentCall,
   {
     type:
@@ -61,10 +61,10 @@ type Failure = Extract<ReadResponse, { ok: false }>
 
 const STATUS_OF = { BAD_REQUEST: 400, FORBIDDEN: 403, NOT_FOUND: 404 } as const
 
-export async function readingCall(
+export async function infoCall(
   a: AgentContext,
-  facts: ProcessFacts,
-  call: ReadingCall,
+  facts: ProcessInfo,
+  call: InfoCall,
 ): Promise<HttpResponse | Answer> {
   const { options, state } = a
   const { type } = call

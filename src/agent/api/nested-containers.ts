@@ -24,34 +24,34 @@ import type { LaunchedProcess } from '../containers/spec/processes.ts'
 import { whyRefused } from '../tasks/refusals.ts'
 import { otherUser } from '../containers/spec/run-as.ts'
 import { type FoundContainer, NO_FRAMEWORK } from './container-names.ts'
-import type { OwnContainer } from './guests.ts'
+import type { ApiContainer } from './api-launches.ts'
 
 /** The resources for which such a container may have its own limit. */
 const BOUNDED: readonly string[] = ['cpus', 'mem', 'disk']
 
 /** Whether a launch asks for a container of its own, and not just for a program in its parent. */
-export function wantsOwn({ container, resources = [], limits }: Launch): boolean {
+export function needsContainer({ container, resources = [], limits }: Launch): boolean {
   return container !== undefined || resources.length > 0 || limits !== undefined
 }
 
 /** Validates the launch like a task's. Returns an error message, or undefined. */
-export function whyNoOwn(
+export function validateNestedLaunch(
   { options: agent }: AgentContext,
   launch: Launch,
   parent: FoundContainer,
 ): string | undefined {
-  const why = whyNotInside(launch, parent, agent.isolation)
+  const why = nestingError(launch, parent, agent.isolation)
   if (why !== undefined) return `Failed to launch container: ${why}`
   const context = { agent, framework: frameworkOf(parent) }
   return whyRefused(taskOf(launch, parent.user), context)?.message
 }
 
-/** Names the container and publishes its sandbox. `launchOwn` creates the container and the sandbox. */
-export function makeOwn(
+/** Names the container and publishes its sandbox. `launchNested` creates the container and the sandbox. */
+export function describeNested(
   { actor, attachments, options }: AgentContext,
   { container_id: { value }, container, command }: Launch,
   parent: FoundContainer,
-): OwnContainer {
+): ApiContainer {
   const { containerId: host, executor, sandbox: shownIn, outermost } = parent
   const name = actor.random.uuid()
   const containerId = `${host}${JOINED}${name}`
@@ -76,12 +76,12 @@ export function makeOwn(
 }
 
 /** Rejects with a `UserError` if the container cannot be launched. */
-export async function launchOwn(
+export async function launchNested(
   { options, state }: AgentContext,
-  own: OwnContainer,
-  { launch, parent, environment }: OwnLaunch,
+  nested: ApiContainer,
+  { launch, parent, environment }: NestedLaunch,
 ): Promise<LaunchedProcess> {
-  const { containerId, sandbox } = own
+  const { containerId, sandbox } = nested
   const { command, container, resources = [], limits } = taskOf(launch, parent.user)
   const ended = (): void => {
     state.otherSandboxes.delete(sandbox)
@@ -117,7 +117,7 @@ export async function launchOwn(
   }
 }
 
-export interface OwnLaunch {
+export interface NestedLaunch {
   readonly launch: Launch
   readonly parent: FoundContainer
   readonly environment: Environment
@@ -150,7 +150,7 @@ export const NO_VOLUMES =
   "'resources': only tasks can have persistent volumes and disks; to use a volume of the parent, add a SANDBOX_PATH volume of type PARENT"
 
 /** Checks the restrictions of nested containers. Returns an error message, or undefined. */
-function whyNotInside(
+function nestingError(
   { container, resources = [], limits }: Launch,
   { info }: FoundContainer,
   isolation: Isolation,

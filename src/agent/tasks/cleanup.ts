@@ -14,7 +14,7 @@ import {
 import { hideVolumes } from './show-volumes.ts'
 
 /** To be called when an update is acknowledged, or an executor ended: `executor` and `framework` may be over now. */
-export function clearAway(
+export function cleanUp(
   a: AgentContext,
   framework: AgentFramework,
   executor: AgentExecutor | undefined,
@@ -24,7 +24,7 @@ export function clearAway(
 }
 
 /** Cleans up after a task whose end is acknowledged while its executor runs on. */
-export function clearTaskAway(
+export function cleanUpTask(
   { options, state }: AgentContext,
   { framework, id, containerId, groups }: AgentExecutor,
   taskId: string,

@@ -7,9 +7,9 @@
 // however long the agent was down.
 
 import type { Clock, Timer } from '../../actors/clock.ts'
-import type { KillRecord } from '../checkpoint/forms.ts'
+import type { KillRecord } from '../checkpoint/records.ts'
 
-export interface KillingOptions {
+export interface KillEscalationOptions {
   readonly clock: Pick<Clock, 'now' | 'delay'>
   readonly signal: (signal: 'SIGTERM' | 'SIGKILL') => void
   /** Checkpoints the record. Absent for a command that ends with the agent. */
@@ -22,14 +22,14 @@ export interface KillLimits {
   readonly graceMs: number
 }
 
-export class Killing {
-  readonly #o: KillingOptions
+export class KillEscalation {
+  readonly #o: KillEscalationOptions
   #record: KillRecord
   /** Whether there is a process to signal. */
   #isLaunched = false
   #next: Timer | undefined
 
-  constructor(record: KillRecord, options: KillingOptions) {
+  constructor(record: KillRecord, options: KillEscalationOptions) {
     this.#record = record
     this.#o = options
   }
@@ -46,7 +46,7 @@ export class Killing {
   /** To be called once the process is there. */
   begin(): void {
     this.#isLaunched = true
-    this.#go()
+    this.#advance()
   }
 
   /** The process has ended. */
@@ -64,31 +64,31 @@ export class Killing {
       grace_ms: Math.min(grace, graceMs),
       ...(delay !== undefined && { delay_ms: Math.min(delay, delayMs) }),
     }
-    if (this.#isLaunched && delay === undefined) this.#limit()
-    else if (this.#isLaunched) this.#go()
+    if (this.#isLaunched && delay === undefined) this.#scheduleSigkill()
+    else if (this.#isLaunched) this.#advance()
     // Checkpoint last: writes may overtake each other, and `#go` may have written a later record.
     void this.note()
   }
 
-  #go(): void {
+  #advance(): void {
     this.#next?.cancel()
     const { delay_ms: delayMs, ...rest } = this.#record
     if (delayMs !== undefined) {
       const nowMs = this.#o.clock.now()
       const leftMs = rest.time_ms + delayMs - nowMs
       if (leftMs > 0) {
-        this.#next = this.#o.clock.delay(leftMs, () => this.#go())
+        this.#next = this.#o.clock.delay(leftMs, () => this.#advance())
         return
       }
       this.#record = { ...rest, time_ms: nowMs }
       void this.note()
     }
     this.#o.signal('SIGTERM')
-    this.#limit()
+    this.#scheduleSigkill()
   }
 
   /** The grace period may have begun under an earlier agent, or while the command was being launched. */
-  #limit(): void {
+  #scheduleSigkill(): void {
     this.#next?.cancel()
     const { time_ms: sinceMs, grace_ms: graceMs } = this.#record
     const leftMs = Math.max(0, sinceMs + graceMs - this.#o.clock.now())

@@ -16,7 +16,7 @@ export interface Reading {
   readonly memBytes: number
 }
 
-export class TaskUse {
+export class UsageHistory {
   readonly samples: UsageSample[] = []
   /** Mean number of cores between the last two readings. */
   cpus = 0
@@ -52,7 +52,7 @@ export class TaskUse {
     })
     this.#lastSample = this.#last
     this.#peakBytes = this.memBytes
-    thin(this.samples, time)
+    downsample(this.samples, time)
   }
 }
 
@@ -63,7 +63,7 @@ function cores(from: Reading, to: Reading): number {
 }
 
 /** Removes samples of more than an hour ago, and merges the sample that has just become older than `FINE` with others of the same minute. */
-export function thin(samples: UsageSample[], now: number): void {
+export function downsample(samples: UsageSample[], now: number): void {
   while (samples.length > 0 && samples[0]!.time <= now - HOUR) samples.shift()
   const minuteOf = ({ time }: UsageSample): number => Math.floor(time / MINUTE)
   let i = samples.findIndex(({ time }) => time > now - FINE)

@@ -19,24 +19,29 @@ import { exitedWith } from '../machine/processes/wait-status.ts'
 import type { FoundContainer } from './container-names.ts'
 
 /** Limits for concurrent nested processes: in total, and per container. */
-const MAX_GUESTS = 256
-export const MAX_GUESTS_OF_ONE = 64
+const MAX_NESTED = 256
+export const MAX_NESTED_PER_CONTAINER = 64
 /** Number of exit statuses that are retained. */
 const MAX_ENDED = 1_000
 /** The exit status of a program that never ran; other tools that start programs in containers use the same. */
 const NEVER_RAN = 125
 
-const NOBODY: Input = { write: async () => {}, end() {}, resize: async () => {}, close() {} }
+const DISCARDED_INPUT: Input = {
+  write: async () => {},
+  end() {},
+  resize: async () => {},
+  close() {},
+}
 
-export interface Arrival<T extends LaunchedProcess> {
+export interface LaunchRequest<T extends LaunchedProcess> {
   /** The parent container. Absent for a standalone container. */
   readonly host?: string
   readonly begin: () => Promise<T>
   /** Present if the process gets a container of its own. */
-  readonly own?: OwnContainer
+  readonly own?: ApiContainer
 }
 
-export interface OwnContainer extends FoundContainer {
+export interface ApiContainer extends FoundContainer {
   /** Cancels a launch in progress. */
   readonly abandon: () => void
   /**
@@ -46,9 +51,9 @@ export interface OwnContainer extends FoundContainer {
   readonly forgotten: (isRemoved: boolean) => void
 }
 
-interface Guest {
+interface RunningLaunch {
   readonly host: string | undefined
-  readonly own: OwnContainer | undefined
+  readonly own: ApiContainer | undefined
   /** Absent during the launch. */
   process: (LaunchedProcess & Partial<Pick<JoinedProcess, 'input'>>) | undefined
   /** The signal of a requested kill. The request may arrive before the process has started. */
@@ -59,12 +64,12 @@ interface Guest {
 interface Ended {
   readonly name: string
   readonly end: ContainerEnd
-  readonly own: OwnContainer | undefined
+  readonly own: ApiContainer | undefined
 }
 
-export class Guests {
+export class ApiLaunches {
   readonly #processes: Pick<Processes, 'killTree'>
-  readonly #living = new Map<string, Guest>()
+  readonly #running = new Map<string, RunningLaunch>()
   readonly #ended = new BoundedRing<Ended>(MAX_ENDED)
 
   constructor(processes: Pick<Processes, 'killTree'>) {
@@ -72,18 +77,21 @@ export class Guests {
   }
 
   has(name: string): boolean {
-    return this.#living.has(name) || this.#endOf(name) !== undefined
+    return this.#running.has(name) || this.#endOf(name) !== undefined
   }
 
   /**
    * Starts a process under a name that `has` does not know. Rejects with a `UserError` if that
    * fails; then the name is free again.
    */
-  async start<T extends LaunchedProcess>(name: string, arrival: Arrival<T>): Promise<T> {
-    const { host, own, begin } = arrival
-    const inAll = [...this.#living.values()].filter(guest => guest.host !== undefined)
-    const inOne = inAll.filter(guest => guest.host === host)
-    if (host !== undefined && (inAll.length >= MAX_GUESTS || inOne.length >= MAX_GUESTS_OF_ONE)) {
+  async start<T extends LaunchedProcess>(name: string, request: LaunchRequest<T>): Promise<T> {
+    const { host, own, begin } = request
+    const inAll = [...this.#running.values()].filter(launch => launch.host !== undefined)
+    const inOne = inAll.filter(launch => launch.host === host)
+    if (
+      host !== undefined &&
+      (inAll.length >= MAX_NESTED || inOne.length >= MAX_NESTED_PER_CONTAINER)
+    ) {
       own?.forgotten(true)
       throw new UserError(
         'unavailable',
@@ -93,64 +101,64 @@ export class Guests {
     const starting = begin()
     const ended = starting.then(async process => endOf(process, await process.exited))
     ended.catch(() => {})
-    const guest: Guest = { host, own, process: undefined, killed: undefined, ended }
-    this.#living.set(name, guest)
+    const launch: RunningLaunch = { host, own, process: undefined, killed: undefined, ended }
+    this.#running.set(name, launch)
     let process: T
     try {
       process = await starting
     } catch (error) {
-      this.#living.delete(name)
+      this.#running.delete(name)
       own?.forgotten(true)
       throw error
     }
-    guest.process = process
+    launch.process = process
     void ended.then(end => {
-      this.#living.delete(name)
+      this.#running.delete(name)
       this.#ended.push({ name, end, own })?.own?.forgotten(false)
     })
-    if (guest.killed) this.#processes.killTree(process.pid, guest.killed)
+    if (launch.killed) this.#processes.killTree(process.pid, launch.killed)
     return process
   }
 
   /** Resolves with the exit status. Undefined for an unknown name. Rejects if the launch failed. */
   wait(name: string): Promise<ContainerEnd> | undefined {
-    const living = this.#living.get(name)
-    if (living) return living.ended
+    const running = this.#running.get(name)
+    if (running) return running.ended
     const end = this.#endOf(name)
     return end && Promise.resolve(end.end)
   }
 
   /** False if no process of that name runs. */
   kill(name: string, signal: KillSignal): boolean {
-    const guest = this.#living.get(name)
-    if (!guest) return false
-    guest.killed = signal
-    if (guest.process) this.#processes.killTree(guest.process.pid, signal)
-    else guest.own?.abandon()
+    const launch = this.#running.get(name)
+    if (!launch) return false
+    launch.killed = signal
+    if (launch.process) this.#processes.killTree(launch.process.pid, signal)
+    else launch.own?.abandon()
     return true
   }
 
   /** Input of a program. Input for an ended program is dropped: the program may end while its first input is on the way. */
   input(name: string): Input | undefined {
-    const living = this.#living.get(name)
-    if (living) return living.process?.input
+    const running = this.#running.get(name)
+    if (running) return running.process?.input
     const end = this.#endOf(name)
-    return end && !end.own ? NOBODY : undefined
+    return end && !end.own ? DISCARDED_INPUT : undefined
   }
 
   isLive(name: string): boolean {
-    return this.#living.has(name)
+    return this.#running.has(name)
   }
 
   /** The running container of that name. */
-  container(name: string): OwnContainer | undefined {
-    const { own, process } = this.#living.get(name) ?? {}
+  container(name: string): ApiContainer | undefined {
+    const { own, process } = this.#running.get(name) ?? {}
     return process && own
   }
 
   /** Yields the name, the container and its first process. */
-  *containers(): IterableIterator<[string, OwnContainer, number | undefined]> {
-    for (const [name, { own, process }] of this.#living) if (own) yield [name, own, process?.pid]
+  *containers(): IterableIterator<[string, ApiContainer, number | undefined]> {
+    for (const [name, { own, process }] of this.#running) if (own) yield [name, own, process?.pid]
   }
 
   /**
@@ -158,9 +166,9 @@ export class Guests {
    * files.
    */
   forget(name: string, isRemoved: boolean): void {
-    const isMeant = (end: Ended): boolean => `${end.name}.`.startsWith(`${name}.`)
-    for (const end of this.#ended) if (isMeant(end)) end.own?.forgotten(isRemoved)
-    this.#ended.remove(isMeant)
+    const matches = (end: Ended): boolean => `${end.name}.`.startsWith(`${name}.`)
+    for (const end of this.#ended) if (matches(end)) end.own?.forgotten(isRemoved)
+    this.#ended.remove(matches)
   }
 
   #endOf(name: string): Ended | undefined {

@@ -7,14 +7,14 @@ import type { ContainerStatistics } from '../containers/spec/usage.ts'
 import type { AgentContext } from '../context.ts'
 import type { AgentExecutor } from '../state/agent-state.ts'
 import { nestedId } from '../state/nested.ts'
-import { TaskUse } from '../state/task-use.ts'
+import { UsageHistory } from '../state/usage-history.ts'
 import { refreshUsage } from './monitor.ts'
 
 const SAMPLE_MS = seconds(10)
 /** A pause is at least this many times as long as the reading took: a machine with very many processes is read less often. */
-const REST = 100
+const PAUSE_FACTOR = 100
 /** Time for which a reading is cached. */
-const FRESH_MS = 1_000
+const CACHE_MS = 1_000
 /** How long the agent reads without serving anything else. */
 const SLICE_MS = 5
 /** How many ended tasks are remembered, for an hour at most: their last minutes tell why they ended. */
@@ -23,8 +23,8 @@ const HOUR_SECONDS = 3_600
 
 type Amounts = Omit<TaskHistory, 'samples'>
 
-interface Known {
-  readonly use: TaskUse
+interface Entry {
+  readonly use: UsageHistory
   /** Resource use of the task, and limits of its container. */
   readonly amounts: Amounts
   readonly names: Omit<TaskUsage, keyof Amounts>
@@ -32,9 +32,9 @@ interface Known {
   readonly round: number
 }
 
-export class UsageWatch {
+export class UsageSampler {
   readonly #a: AgentContext
-  readonly #known = new Map<string, Known>()
+  readonly #entries = new Map<string, Entry>()
   #round = 0
   #readAtMs = Number.NEGATIVE_INFINITY
   #tookMs = 0
@@ -50,8 +50,8 @@ export class UsageWatch {
     if (!options.processes.usage) return
     const sample = (): void =>
       this.#read(() => {
-        for (const { use, round } of this.#known.values()) if (round === this.#round) use.sample()
-        actor.delay(Math.max(SAMPLE_MS, this.#tookMs * REST), sample)
+        for (const { use, round } of this.#entries.values()) if (round === this.#round) use.sample()
+        actor.delay(Math.max(SAMPLE_MS, this.#tookMs * PAUSE_FACTOR), sample)
       })
     actor.delay(SAMPLE_MS, sample)
   }
@@ -60,21 +60,21 @@ export class UsageWatch {
   now(): Promise<{ readonly tasks: TaskUsage[] }> {
     return new Promise(resolve => {
       this.#read(() => {
-        const running = [...this.#known.values()].filter(({ round }) => round === this.#round)
+        const running = [...this.#entries.values()].filter(({ round }) => round === this.#round)
         resolve({ tasks: running.map(({ names, amounts }) => ({ ...names, ...amounts })) })
       })
     })
   }
 
   history(frameworkId: string, taskId: string): TaskHistory {
-    const known = this.#known.get(keyOf(frameworkId, taskId))
-    return known ? { samples: [...known.use.samples], ...known.amounts } : { samples: [] }
+    const entry = this.#entries.get(keyOf(frameworkId, taskId))
+    return entry ? { samples: [...entry.use.samples], ...entry.amounts } : { samples: [] }
   }
 
   /** Calls `then` in a turn in which all that runs has been read within the last second. */
   #read(then: () => void): void {
     const { clock } = this.#a.actor
-    if (this.#waiting.length === 0 && clock.now() - this.#readAtMs < FRESH_MS) return then()
+    if (this.#waiting.length === 0 && clock.now() - this.#readAtMs < CACHE_MS) return then()
     if (this.#waiting.push(then) > 1) return
     this.#round++
     void this.#refresh()
@@ -86,20 +86,20 @@ export class UsageWatch {
     const refreshing = refreshUsage(this.#a)
     if (refreshing) await refreshing
     // A longer time was spent waiting behind launches, not reading.
-    this.#tookMs = Math.min(clock.now() - begunMs, FRESH_MS)
-    this.#go(this.#steps())
+    this.#tookMs = Math.min(clock.now() - begunMs, CACHE_MS)
+    this.#runSteps(this.#steps())
   }
 
-  #go(steps: Iterator<void>): void {
+  #runSteps(steps: Iterator<void>): void {
     const { actor } = this.#a
     const { clock } = actor
     const begunMs = clock.now()
     let isDone = false
     while (!isDone && clock.now() - begunMs < SLICE_MS) isDone = steps.next().done === true
     this.#tookMs += clock.now() - begunMs
-    if (!isDone) return void actor.delay(0, () => this.#go(steps))
+    if (!isDone) return void actor.delay(0, () => this.#runSteps(steps))
     this.#readAtMs = clock.now()
-    this.#forget(clock.wall() / 1000)
+    this.#evict(clock.wall() / 1000)
     const waiting = this.#waiting
     this.#waiting = []
     for (const then of waiting) then()
@@ -110,13 +110,13 @@ export class UsageWatch {
     for (const executor of [...state.executors()]) {
       for (const [containerId, taskIds] of containersOf(executor)) {
         const used = options.processes.usage?.(containerId)
-        if (used) for (const id of taskIds) this.#note(executor, id, used, taskIds.length)
+        if (used) for (const id of taskIds) this.#record(executor, id, used, taskIds.length)
       }
       yield
     }
   }
 
-  #note(
+  #record(
     executor: AgentExecutor,
     taskId: string,
     used: ContainerStatistics,
@@ -128,15 +128,15 @@ export class UsageWatch {
     const key = keyOf(frameworkId, taskId)
     const time = this.#a.actor.clock.wall() / 1000
     const use =
-      this.#known.get(key)?.use ??
-      new TaskUse(Math.min(task.statuses?.[0]?.timestamp ?? time, time))
+      this.#entries.get(key)?.use ??
+      new UsageHistory(Math.min(task.statuses?.[0]?.timestamp ?? time, time))
     const { cpus_user_time_secs: user, cpus_system_time_secs: system = 0 } = used
     const cpuSeconds = (user ?? 0) + system
     const memBytes = used.mem_rss_bytes ?? used.mem_total_bytes ?? 0
     use.read({ time, cpuSeconds, memBytes })
     // Delete first, because `set` would keep the entry's position, and ended tasks have to come first in the map.
-    this.#known.delete(key)
-    this.#known.set(key, {
+    this.#entries.delete(key)
+    this.#entries.set(key, {
       use,
       round: this.#round,
       names: {
@@ -157,15 +157,15 @@ export class UsageWatch {
   }
 
   /** Forgets old and surplus ended tasks. Tasks last seen in an earlier round have ended; they come first in the map. */
-  #forget(now: number): void {
+  #evict(now: number): void {
     const ended: string[] = []
-    for (const [key, { round }] of this.#known) {
+    for (const [key, { round }] of this.#entries) {
       if (round === this.#round) break
       ended.push(key)
     }
     for (const [i, key] of ended.entries()) {
-      const isOld = this.#known.get(key)!.names.time < now - HOUR_SECONDS
-      if (isOld || i < ended.length - MAX_ENDED) this.#known.delete(key)
+      const isOld = this.#entries.get(key)!.names.time < now - HOUR_SECONDS
+      if (isOld || i < ended.length - MAX_ENDED) this.#entries.delete(key)
     }
   }
 }

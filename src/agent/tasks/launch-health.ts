@@ -15,51 +15,54 @@ import { describeWaitStatus } from '../machine/processes/wait-status.ts'
 import { SANDBOX_MODE, trialDir } from '../machine/disk/paths.ts'
 
 /** Shortest pause between two test launches. Frameworks may launch faulty tasks all the time; that costs one test container per pause. */
-const MIN_PAUSE_MS = seconds(10)
+const MIN_BACKOFF_MS = seconds(10)
 /** Maximum backoff between test launches while launches fail. */
-const MAX_PAUSE_MS = minutes(1)
+const MAX_BACKOFF_MS = minutes(1)
 /** A test container that has not ended after this time has failed. */
-const LIMIT_MS = seconds(30)
+const TIMEOUT_MS = seconds(30)
 
 /** To be called when a launch has failed, for whatever reason. */
-export function launchHasFailed(a: AgentContext): void {
+export function onLaunchFailure(a: AgentContext): void {
   const { actor, options, state } = a
-  const { fitness } = state
-  if (!options.triesLaunches || fitness.next || state.ending !== undefined) return
-  const pauseMs = Math.max(0, fitness.triedAtMs + MIN_PAUSE_MS - actor.clock.now())
-  fitness.next = actor.delay(pauseMs, () => look(a))
+  const { launchHealth } = state
+  if (!options.triesLaunches || launchHealth.next || state.ending !== undefined) return
+  const pauseMs = Math.max(0, launchHealth.triedAtMs + MIN_BACKOFF_MS - actor.clock.now())
+  launchHealth.next = actor.delay(pauseMs, () => checkLaunches(a))
 }
 
-async function look(a: AgentContext): Promise<void> {
+async function checkLaunches(a: AgentContext): Promise<void> {
   const { actor, log, state } = a
-  const { fitness } = state
+  const { launchHealth } = state
   if (state.ending !== undefined) return
   const why = await tryLaunch(a)
   if (a.options.isExiting?.()) return
-  fitness.triedAtMs = actor.clock.now()
+  launchHealth.triedAtMs = actor.clock.now()
   if (why === undefined) {
-    fitness.next = undefined
-    if (fitness.why !== undefined) log.info('test launch succeeded; the agent is offered again')
+    launchHealth.next = undefined
+    if (launchHealth.why !== undefined)
+      log.info('test launch succeeded; the agent is offered again')
   } else {
-    const isNew = fitness.why === undefined
-    fitness.pauseMs = isNew ? MIN_PAUSE_MS : Math.min(fitness.pauseMs * 2, MAX_PAUSE_MS)
-    fitness.next = actor.delay(fitness.pauseMs, () => look(a))
+    const isNew = launchHealth.why === undefined
+    launchHealth.pauseMs = isNew
+      ? MIN_BACKOFF_MS
+      : Math.min(launchHealth.pauseMs * 2, MAX_BACKOFF_MS)
+    launchHealth.next = actor.delay(launchHealth.pauseMs, () => checkLaunches(a))
     if (isNew) {
       log.error({ why }, 'test launch failed; the agent is not offered until the cause is fixed')
     }
   }
-  if (fitness.why === why) return
-  fitness.why = why
-  tellFitness(a)
+  if (launchHealth.why === why) return
+  launchHealth.why = why
+  reportLaunchHealth(a)
 }
 
 /** Reports whether launches work, in a pong. A master that does not know the field `unfit` takes it for an answer to its last ping. */
-export function tellFitness(a: AgentContext): void {
-  if (a.state.info.id) a.tellMaster('pong', pongOf(a))
+export function reportLaunchHealth(a: AgentContext): void {
+  if (a.state.info.id) a.sendToMaster('pong', pongOf(a))
 }
 
 export function pongOf({ state }: AgentContext) {
-  const { why } = state.fitness
+  const { why } = state.launchHealth
   return { agent_id: state.info.id!, ...(why !== undefined && { unfit: why }) }
 }
 
@@ -88,9 +91,9 @@ async function tryLaunch(a: AgentContext): Promise<string | undefined> {
   }
   let limit: Timer | undefined
   const late = new Promise<string>(resolve => {
-    limit = actor.delay(LIMIT_MS, () => {
+    limit = actor.delay(TIMEOUT_MS, () => {
       processes.abandon?.(containerId)
-      resolve(`the test container did not exit within ${LIMIT_MS / 1_000} s`)
+      resolve(`the test container did not exit within ${TIMEOUT_MS / 1_000} s`)
     })
   })
   const why = await actor.resume(Promise.race([attempt().catch(messageOf), late]))
