@@ -2,7 +2,7 @@
 
 import type { HttpResponse } from '../../src/actors/http.ts'
 import { RecordDecoder } from '../../src/base/record-io.ts'
-import { bytes, JSON_TYPE } from './api-scene.ts'
+import { bytes, JSON_TYPE } from './api/fixture.ts'
 import type { Scene } from './world.ts'
 
 const IDS = { framework_id: { value: 'F1' }, executor_id: { value: 'ex' } }

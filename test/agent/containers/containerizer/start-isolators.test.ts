@@ -12,7 +12,7 @@ import { isolationOf } from '../../../../src/agent/options.ts'
 import { silentLogger } from '../../../../src/base/log.ts'
 import { VirtualClock } from '../../../../src/sim/virtual-clock.ts'
 import { flagsOf } from '../../flags.ts'
-import { replace, turns } from '../../pretended-machine.ts'
+import { replace, turns } from '../../fake-host.ts'
 
 function groups(version: 1 | 2, ...missing: string[]) {
   const files: Record<string, string> = {}

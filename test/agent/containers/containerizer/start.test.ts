@@ -18,7 +18,7 @@ import { collectingLogger } from '../../../../src/base/log.ts'
 import { VirtualClock } from '../../../../src/sim/virtual-clock.ts'
 import { flagsOf } from '../../flags.ts'
 import { localRuntime, resume } from '../../local-runtime.ts'
-import { replace } from '../../pretended-machine.ts'
+import { replace } from '../../fake-host.ts'
 
 const SPEC = { containerId: 'c', cwd: '/box', resources: { cpus: 2, memMb: 1 } } as LaunchSpec
 

@@ -11,7 +11,7 @@ import {
 import { DockerExecs } from '../../../../src/agent/containers/docker/docker-exec.ts'
 import { DockerRecords } from '../../../../src/agent/containers/docker/docker-records.ts'
 import { GOOD, BAD, container } from './fakes.ts'
-import { replace } from '../../pretended-machine.ts'
+import { replace } from '../../fake-host.ts'
 
 t.test("a container's cgroups are those of its first process", async t => {
   const top = t.testdir({

@@ -13,7 +13,7 @@ import { startDocker } from '../../../../src/agent/containers/docker/start.ts'
 import { collectingLogger, silentLogger } from '../../../../src/base/log.ts'
 import { GOOD, BAD, noting } from './fakes.ts'
 import { flagsOf } from '../../flags.ts'
-import { PretendedMachine, turns } from '../../pretended-machine.ts'
+import { PretendedMachine, turns } from '../../fake-host.ts'
 
 t.test('containers are removed when due, fifty per command', async t => {
   const { docker, clock, queries, moments } = noting()

@@ -4,7 +4,7 @@ import t, { type Test } from 'tap'
 import { DockerExits } from '../../../../src/agent/containers/docker/docker-exits.ts'
 import { silentLogger } from '../../../../src/base/log.ts'
 import { GOOD, BAD, inspected, container } from './fakes.ts'
-import { stateOf } from '../../pretended-machine.ts'
+import { stateOf } from '../../fake-host.ts'
 
 function ending(t: Test) {
   const all = container(t)

@@ -10,7 +10,7 @@ import type { DockerContainer } from '../../../../src/agent/containers/docker/do
 import { DockerQueries } from '../../../../src/agent/containers/docker/docker-queries.ts'
 import type { LaunchSpec } from '../../../../src/agent/containers/spec/processes.ts'
 import { VirtualClock } from '../../../../src/sim/virtual-clock.ts'
-import { PretendedMachine, START } from '../../pretended-machine.ts'
+import { PretendedMachine, START } from '../../fake-host.ts'
 
 export const GOOD: DockerResult = { ok: true, code: 0, stdout: '', stderr: '' }
 

@@ -5,7 +5,7 @@ import { DockerContainerizer } from '../../../../src/agent/containers/docker/doc
 import type { LaunchSpec } from '../../../../src/agent/containers/spec/processes.ts'
 import { silentLogger } from '../../../../src/base/log.ts'
 import { GOOD, BAD, inspected, noting, SPEC, SETTINGS } from './fakes.ts'
-import { turns } from '../../pretended-machine.ts'
+import { turns } from '../../fake-host.ts'
 
 /** A containerizer whose parts only note what they are told. */
 function containerizer() {

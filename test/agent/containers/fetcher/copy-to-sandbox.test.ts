@@ -9,7 +9,7 @@ import { SandboxEntries } from '../../../../src/agent/containers/fetcher/sandbox
 import { parseUri } from '../../../../src/agent/containers/fetcher/uri.ts'
 import { programAt } from '../../../../src/agent/machine/programs.ts'
 import { tarOf } from '../images/image-files.ts'
-import { opened, PretendedMachine, replace, soon, turns } from '../../pretended-machine.ts'
+import { opened, PretendedMachine, replace, soon, turns } from '../../fake-host.ts'
 import { zip } from './zip-files.ts'
 
 const wanted = (value: string, more: object = {}) =>

@@ -11,7 +11,7 @@ import { parseFlags } from '../../../../src/base/flags.ts'
 import { silentLogger } from '../../../../src/base/log.ts'
 import { sha256 } from '../images/image-files.ts'
 import { localRuntime, spawned } from '../../local-runtime.ts'
-import { type Child, PretendedMachine, soon } from '../../pretended-machine.ts'
+import { type Child, PretendedMachine, soon } from '../../fake-host.ts'
 
 const NEVER = AbortSignal.any([])
 

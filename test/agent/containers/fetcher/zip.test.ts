@@ -21,7 +21,7 @@ import { tarOfZip } from '../../../../src/agent/containers/fetcher/zip.ts'
 import { ByteReader } from '../../../../src/agent/containers/images/byte-reader.ts'
 import { TarReader } from '../../../../src/agent/containers/images/tar-reader.ts'
 import { padded } from '../../../../src/agent/containers/images/tar.ts'
-import { opened, replace } from '../../pretended-machine.ts'
+import { opened, replace } from '../../fake-host.ts'
 import { zip } from './zip-files.ts'
 
 const [DOS, NTFS] = [0, 10]

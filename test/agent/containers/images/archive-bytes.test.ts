@@ -22,7 +22,7 @@ import {
   timeText,
 } from '../../../../src/agent/containers/images/tar-numbers.ts'
 import { spawnPiped } from '../../../../src/agent/machine/processes/spawn-piped.ts'
-import { replace, turns } from '../../pretended-machine.ts'
+import { replace, turns } from '../../fake-host.ts'
 
 function reader(...chunks: string[]) {
   let seen = ''

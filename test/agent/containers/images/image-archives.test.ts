@@ -9,7 +9,7 @@ import { directoryRegistry, findImage } from '../../../../src/agent/containers/i
 import { readManifest } from '../../../../src/agent/containers/images/manifest.ts'
 import { parseReference } from '../../../../src/agent/containers/spec/image-reference.ts'
 import { tarOf, sha256 } from './image-files.ts'
-import { opened, soon } from '../../pretended-machine.ts'
+import { opened, soon } from '../../fake-host.ts'
 
 async function textOf(stream: Readable | undefined) {
   if (!stream) return undefined

@@ -10,7 +10,7 @@ import { VirtualClock } from '../../../../src/sim/virtual-clock.ts'
 import { flagsOf } from '../../flags.ts'
 import { saveImage, tarOf } from './image-files.ts'
 import { localRuntime } from '../../local-runtime.ts'
-import { replace, soon } from '../../pretended-machine.ts'
+import { replace, soon } from '../../fake-host.ts'
 
 const asRoot = { skip: process.getuid?.() === 0 ? false : 'only root can unpack images' }
 const imageOf = (name: string, more: object = {}) => ({

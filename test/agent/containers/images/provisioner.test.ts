@@ -6,7 +6,7 @@ import { ImageProvisioner } from '../../../../src/agent/containers/images/provis
 import type { PullOptions } from '../../../../src/agent/containers/images/store.ts'
 import { collectingLogger } from '../../../../src/base/log.ts'
 import { spawned } from '../../local-runtime.ts'
-import { turns } from '../../pretended-machine.ts'
+import { turns } from '../../fake-host.ts'
 
 const CONFIG = { entrypoint: [], cmd: ['/a'], env: [], workingDir: '', user: '' }
 const imageOf = (name: string, more: object = {}) => ({

@@ -6,7 +6,7 @@ import { httpRegistry } from '../../../../src/agent/containers/images/registry.t
 import { parseReference } from '../../../../src/agent/containers/spec/image-reference.ts'
 import type { WebClient } from '../../../../src/agent/containers/transfer/client.ts'
 import { sha256 } from './image-files.ts'
-import { PretendedTime } from '../../pretended-machine.ts'
+import { PretendedTime } from '../../fake-host.ts'
 
 /** A registry whose web client answers as a test says. Nothing is sent anywhere. */
 function asking(url: string, config?: unknown) {

@@ -6,7 +6,7 @@ import { imageErrors } from '../../../../src/agent/containers/images/flags.ts'
 import { MergedTree } from '../../../../src/agent/containers/images/merged-tree.ts'
 import { validateRegistryUrl } from '../../../../src/agent/containers/images/registry-url.ts'
 import { flagsOf } from '../../flags.ts'
-import { replace } from '../../pretended-machine.ts'
+import { replace } from '../../fake-host.ts'
 
 t.test('flags of images need each other, and their isolators', t => {
   const errors = (...argv: string[]) => imageErrors(flagsOf(...argv)).length

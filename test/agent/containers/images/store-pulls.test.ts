@@ -10,7 +10,7 @@ import { ImageStore, type PullOptions } from '../../../../src/agent/containers/i
 import { parseReference } from '../../../../src/agent/containers/spec/image-reference.ts'
 import { silentLogger } from '../../../../src/base/log.ts'
 import { sha256, tarOf } from './image-files.ts'
-import { soon, stateOf } from '../../pretended-machine.ts'
+import { soon, stateOf } from '../../fake-host.ts'
 
 const asRoot = { skip: process.getuid?.() === 0 ? false : 'only root can unpack images' }
 const CONFIG = { entrypoint: [], cmd: ['/a'], env: [], workingDir: '', user: '' }

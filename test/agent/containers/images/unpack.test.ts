@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib'
 import t from 'tap'
 import { unpackLayer, unpack } from '../../../../src/agent/containers/images/unpack.ts'
 import { tarOf } from './image-files.ts'
-import { turns } from '../../pretended-machine.ts'
+import { turns } from '../../fake-host.ts'
 
 const limits = { entries: 100, bytes: 1e6 }
 

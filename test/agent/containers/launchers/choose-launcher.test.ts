@@ -18,7 +18,7 @@ import { readStat } from '../../../../src/agent/machine/processes/process-table.
 import { isolationOf } from '../../../../src/agent/options.ts'
 import { type Logger, silentLogger, collectingLogger } from '../../../../src/base/log.ts'
 import { skip, skipV2, HIERARCHY, V2 } from '../../containers.ts'
-import { replace } from '../../pretended-machine.ts'
+import { replace } from '../../fake-host.ts'
 
 function choice(more: Partial<LauncherChoice> = {}) {
   const said: unknown[] = []

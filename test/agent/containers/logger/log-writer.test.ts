@@ -37,7 +37,7 @@ import {
   stateOf,
   systemError,
   turns,
-} from '../../pretended-machine.ts'
+} from '../../fake-host.ts'
 
 const ROTATIONS = { stdout: { maxBytes: 40, keep: 1 }, stderr: { maxBytes: 50, keep: 0 } }
 const asRoot = { skip: process.geteuid?.() === 0 ? false : 'only root may give files away' }

@@ -9,7 +9,7 @@ import {
   Plugins,
   type Run,
 } from '../../../../src/agent/containers/networks/plugins.ts'
-import { type Child, PretendedMachine, turns } from '../../pretended-machine.ts'
+import { type Child, PretendedMachine, turns } from '../../fake-host.ts'
 
 const TO = { id: 'c1', netns: '/run/c1/ns' }
 const config = parseNetworkConfig(

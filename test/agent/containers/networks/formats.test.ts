@@ -27,7 +27,7 @@ import { collectingLogger, silentLogger } from '../../../../src/base/log.ts'
 import type { ContainerInfo, NetworkInfo } from '../../../../src/messages/container.ts'
 import type { ExecutorInfo, TaskInfo } from '../../../../src/messages/task.ts'
 import { flagsOf } from '../../flags.ts'
-import { opened, replace } from '../../pretended-machine.ts'
+import { opened, replace } from '../../fake-host.ts'
 
 t.test('parses single-plugin and list configurations, and rejects invalid ones', async t => {
   const parse = (config: object) => parseNetworkConfig(JSON.stringify(config))

@@ -8,7 +8,7 @@ import {
   Plugins,
   type Run,
 } from '../../../../src/agent/containers/networks/plugins.ts'
-import { PretendedMachine, replace, stateOf } from '../../pretended-machine.ts'
+import { PretendedMachine, replace, stateOf } from '../../fake-host.ts'
 
 function storeAt(root: string) {
   const its = { ran: [] as Run[], answer: { ok: true, stdout: '', stderr: '' } as PluginOutput }

@@ -10,7 +10,7 @@ import { inRoot } from '../../../../src/agent/containers/spec/mount.ts'
 import { survivesPath } from '../../../../src/agent/machine/disk/paths.ts'
 import { silentLogger } from '../../../../src/base/log.ts'
 import { flagsOf } from '../../flags.ts'
-import { type Child, PretendedMachine, START } from '../../pretended-machine.ts'
+import { type Child, PretendedMachine, START } from '../../fake-host.ts'
 
 function answer(child: Child, code: number, stdout = '', stderr = ''): void {
   child.stdout.end(stdout)

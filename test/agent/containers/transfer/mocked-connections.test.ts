@@ -23,7 +23,7 @@ import { type Environment, proxyFor } from '../../../../src/agent/containers/tra
 import { readUrl } from '../../../../src/agent/containers/transfer/read-url.ts'
 import { throughSocks } from '../../../../src/agent/containers/transfer/socks.ts'
 import { resumableBody } from '../../../../src/agent/containers/transfer/resumable-body.ts'
-import { PretendedTime, replace, stateOf, systemError, turns } from '../../pretended-machine.ts'
+import { PretendedTime, replace, stateOf, systemError, turns } from '../../fake-host.ts'
 
 const stallTimerOf = (stallMs = 60_000, minBytes = 1, stop = AbortSignal.any([])) =>
   new StallTimer({ stallMs, minBytes }, stop)

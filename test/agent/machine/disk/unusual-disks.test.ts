@@ -42,7 +42,7 @@ import { minutes } from '../../../../src/base/duration.ts'
 import { collectingLogger, silentLogger } from '../../../../src/base/log.ts'
 import type { Resource } from '../../../../src/messages/resource.ts'
 import { VirtualClock } from '../../../../src/sim/virtual-clock.ts'
-import { opened, PretendedMachine, replace, soon, systemError } from '../../pretended-machine.ts'
+import { opened, PretendedMachine, replace, soon, systemError } from '../../fake-host.ts'
 
 const asRoot = { skip: process.geteuid?.() === 0 ? false : 'only root may give files away' }
 const modeOf = (path: string): string => (statSync(path).mode & 0o7777).toString(8)

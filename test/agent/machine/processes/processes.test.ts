@@ -40,14 +40,7 @@ import {
 } from '../../../../src/agent/machine/processes/systemd-escape.ts'
 import { programAt } from '../../../../src/agent/machine/programs.ts'
 import { collectingLogger } from '../../../../src/base/log.ts'
-import {
-  PretendedMachine,
-  replace,
-  START,
-  stateOf,
-  systemError,
-  turns,
-} from '../../pretended-machine.ts'
+import { PretendedMachine, replace, START, stateOf, systemError, turns } from '../../fake-host.ts'
 
 const marked = (mark: string) => ({ A: 'b', MESOS_CONTAINER_MARK: mark, Z: 'y' })
 

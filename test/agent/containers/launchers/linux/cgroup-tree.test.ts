@@ -17,7 +17,7 @@ import {
   whyNoCgroups,
 } from '../../../../../src/agent/containers/launchers/linux/cgroup-tree.ts'
 import { CgroupError, CgroupShell } from '../../../../../src/agent/machine/cgroups/cgroup-shell.ts'
-import { replace } from '../../../pretended-machine.ts'
+import { replace } from '../../../fake-host.ts'
 
 const HANDED = 'cgroup.subtree_control'
 

@@ -10,7 +10,7 @@ import {
 } from '../../../../../src/agent/containers/launchers/linux/device-lists.ts'
 import { deviceProgram } from '../../../../../src/agent/containers/launchers/linux/device-program.ts'
 import type { Cgroups } from '../../../../../src/agent/containers/spec/cgroups.ts'
-import { replace } from '../../../pretended-machine.ts'
+import { replace } from '../../../fake-host.ts'
 
 /** The sections of an ELF file by their names, as elf(5) describes them. */
 function sectionsOf(file: Buffer) {

@@ -8,7 +8,7 @@ import { CgroupTree } from '../../../../../src/agent/containers/launchers/linux/
 import { checkCgroups } from '../../../../../src/agent/containers/launchers/linux/preflight.ts'
 import { IN_NAMESPACE } from './cgroup-namespace.ts'
 import { groupAt, HIERARCHY, place, skip, skipV2, V2 } from '../../../containers.ts'
-import { PretendedMachine, stateOf } from '../../../pretended-machine.ts'
+import { PretendedMachine, stateOf } from '../../../fake-host.ts'
 
 const root = `mesos_test_rehearsal_${process.pid}`
 

@@ -26,7 +26,7 @@ import {
   stateOf,
   systemError,
   turns,
-} from '../../../pretended-machine.ts'
+} from '../../../fake-host.ts'
 
 const TOKEN = 'a'.repeat(24)
 const SURVIVES = { survives: true }

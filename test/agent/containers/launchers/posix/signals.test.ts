@@ -17,7 +17,7 @@ import {
   START,
   stateOf,
   turns,
-} from '../../../pretended-machine.ts'
+} from '../../../fake-host.ts'
 
 const [TOKEN, OTHER] = ['a'.repeat(24), 'b'.repeat(24)] as const
 const BOOT_ID = '/proc/sys/kernel/random/boot_id'

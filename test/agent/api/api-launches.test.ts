@@ -1,0 +1,186 @@
+// Guests: the programs and containers that calls of the agent's API start. Their names, ends and limits.
+
+import t from 'tap'
+import {
+  type LaunchRequest,
+  ApiLaunches,
+  MAX_NESTED_PER_CONTAINER,
+  type ApiContainer,
+} from '../../../src/agent/api/api-launches.ts'
+import type { LaunchedProcess } from '../../../src/agent/containers/spec/processes.ts'
+import { exitedWith } from '../../../src/agent/machine/processes/wait-status.ts'
+import { deferred } from '../../../src/base/deferred.ts'
+
+const settled = () => new Promise(resolve => setImmediate(resolve))
+
+function place() {
+  const told: string[] = []
+  const guests = new ApiLaunches({ killTree: (pid, signal) => void told.push(`${signal} ${pid}`) })
+  const own = (name: string): ApiContainer => ({
+    containerId: name,
+    executor: undefined,
+    sandbox: '',
+    info: undefined,
+    user: undefined,
+    outermost: { id: name, info: undefined },
+    abandon: () => void told.push(`abandon ${name}`),
+    forgotten: isRemoved =>
+      void told.push(`forgotten ${name}${isRemoved ? ' with its files' : ''}`),
+  })
+  let pid = 0
+  /** A guest whose start, failure and end the test decides. */
+  const guest = (
+    more: Partial<LaunchRequest<LaunchedProcess>> = {},
+    facts: Partial<LaunchedProcess> = {},
+  ) => {
+    const exited = deferred<number>()
+    const started = deferred<LaunchedProcess>()
+    const process = { pid: ++pid, exited: exited.promise, ...facts }
+    const arrival = { host: 'host', begin: () => started.promise, ...more }
+    return {
+      arrival,
+      start: () => started.resolve(process),
+      fail: (error: Error) => started.reject(error),
+      end: (waitStatus: number) => exited.resolve(waitStatus),
+    }
+  }
+  return { guests, told, own, guest }
+}
+
+t.test('a guest is known from its start, and its end is remembered', async t => {
+  const { guests, told, own, guest } = place()
+  const one = guest({ own: own('one') })
+  t.notOk(guests.has('a'))
+  t.equal(guests.wait('a'), undefined)
+  t.notOk(guests.kill('a', 'SIGKILL'))
+  const starting = guests.start('a', one.arrival)
+  t.strictSame([guests.has('a'), guests.isLive('a')], [true, true])
+  t.equal(guests.container('a'), undefined, 'nothing can be in it yet')
+  t.strictSame(
+    [...guests.containers()].map(([name, , pid]) => [name, pid]),
+    [['a', undefined]],
+  )
+  one.start()
+  t.equal((await starting).pid, 1)
+  t.equal(guests.container('a')?.containerId, 'one')
+  t.equal(guests.input('a'), undefined)
+  t.strictSame(
+    [...guests.containers()].map(([name, { containerId }, pid]) => [name, containerId, pid]),
+    [['a', 'one', 1]],
+  )
+  const end = guests.wait('a')
+  one.end(exitedWith(3))
+  t.strictSame(await end, { exit_status: exitedWith(3) })
+  await settled()
+  t.strictSame([guests.has('a'), guests.isLive('a')], [true, false])
+  t.equal(guests.container('a'), undefined)
+  t.strictSame([...guests.containers()], [])
+  t.strictSame(await guests.wait('a'), { exit_status: exitedWith(3) })
+  t.strictSame(told, [])
+})
+
+t.test('a guest is forgotten with those inside of it, and no others', async t => {
+  const { guests, told, own, guest } = place()
+  for (const name of ['a', 'a.b', 'ab', 'c.a']) {
+    const one = guest({ own: own(name) })
+    one.start()
+    await guests.start(name, one.arrival)
+    one.end(0)
+  }
+  await settled()
+  guests.forget('a', true)
+  t.strictSame(told, ['forgotten a with its files', 'forgotten a.b with its files'])
+  t.strictSame(
+    ['a', 'a.b', 'ab', 'c.a'].map(name => guests.has(name)),
+    [false, false, true, true],
+  )
+  guests.forget('ab', false)
+  t.equal(told.at(-1), 'forgotten ab')
+})
+
+t.test('a kill reaches a guest that is still being started', async t => {
+  const { guests, told, own, guest } = place()
+  const [program, container, late] = [guest(), guest({ own: own('own') }), guest()]
+  const all = [program, container, late].map((one, i) => guests.start(`${i}`, one.arrival))
+  t.ok(guests.kill('0', 'SIGTERM'))
+  t.ok(guests.kill('1', 'SIGKILL'))
+  t.strictSame(told, ['abandon own'])
+  for (const one of [program, container, late]) one.start()
+  await Promise.all(all)
+  t.strictSame(told.splice(0), ['abandon own', 'SIGTERM 1', 'SIGKILL 2'])
+  t.ok(guests.kill('2', 'SIGTERM'))
+  t.strictSame(told, ['SIGTERM 3'])
+})
+
+t.test('a name is free again after a launch that failed', async t => {
+  const { guests, told, own, guest } = place()
+  const one = guest({ own: own('one') })
+  const starting = guests.start('a', one.arrival)
+  const waiting = guests.wait('a')!
+  one.fail(new Error('no room'))
+  await t.rejects(starting, /no room/)
+  await t.rejects(waiting, /no room/)
+  t.notOk(guests.has('a'))
+  t.strictSame(told, ['forgotten one with its files'])
+})
+
+t.test('why a guest ended', async t => {
+  const { guests, guest } = place()
+  const resources = [{ name: 'mem', type: 'SCALAR' as const, scalar: { value: 5 } }]
+  const reason = 'REASON_CONTAINER_LIMITATION_MEMORY' as const
+  const limitation = () => ({ reason, message: 'too much', resources })
+  const ends = [
+    {},
+    { limitation: () => undefined },
+    { limitation },
+    { whyNeverRan: () => 'no bash', limitation },
+  ]
+  const all = ends.map(async (facts, i) => {
+    const one = guest({}, facts)
+    one.start()
+    await guests.start(`${i}`, one.arrival)
+    one.end(9)
+    return guests.wait(`${i}`)
+  })
+  const failed = { state: 'TASK_FAILED' as const }
+  t.strictSame(await Promise.all(all), [
+    { exit_status: 9 },
+    { exit_status: 9 },
+    { exit_status: 9, ...failed, reason, message: 'too much', limitation: { resources } },
+    {
+      exit_status: exitedWith(125),
+      ...failed,
+      reason: 'REASON_CONTAINER_LAUNCH_FAILED',
+      message: 'no bash',
+    },
+  ])
+})
+
+t.test('the number of guests has a limit, in one container and in all', async t => {
+  const { guests, told, own, guest } = place()
+  let count = 0
+  const start = async (host: string | undefined, more: object = {}) => {
+    const { arrival, start, end } = guest(more)
+    start()
+    await guests.start(`${++count}`, { ...arrival, host: host! })
+    return end
+  }
+  const first = await start('0')
+  for (let i = 1; i < MAX_NESTED_PER_CONTAINER; i++) await start('0')
+  const tooMany = (inOne: number, inAll: number) => ({
+    message: `There are too many such programs already: ${inOne} in this container, ${inAll} on this agent.`,
+  })
+  await t.rejects(start('0', { own: own('more') }), tooMany(64, 64))
+  t.strictSame(told, ['forgotten more with its files'])
+  for (const host of ['1', '2', '3']) {
+    for (let i = 0; i < MAX_NESTED_PER_CONTAINER; i++) await start(host)
+  }
+  await t.rejects(start('4'), tooMany(0, 256))
+  await start(undefined)
+  await start(undefined)
+  t.pass('containers that are in no other do not count')
+  first(0)
+  await settled()
+  await start('4')
+  await t.rejects(start('4'), tooMany(1, 256))
+})
