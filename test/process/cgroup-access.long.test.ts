@@ -33,7 +33,7 @@ class Tasks extends Batch {
     })
   }
 
-  stop(value: string): void {
+  cancel(value: string): void {
     this.dispatch(() => this.kill({ value }))
   }
 }
@@ -116,7 +116,7 @@ t.test('the agent leaves all cgroup access to child processes', { skip }, async 
     }
     return tasks.last('after') === 'TASK_FINISHED'
   }, 'the next agent runs tasks')
-  tasks.stop('sleeper')
+  tasks.cancel('sleeper')
   await reaches('sleeper', 'TASK_KILLED')
   const afterRestart = await second.stop('SIGUSR1')
   await until(() => !existsSync(groupAt('freezer', ROOT)), 'all cgroups are removed')

@@ -8,6 +8,6 @@ export const EXEC_PROGRAM = `${UNSET}; exec "$@"`
 
 /**
  * Makes a shell print a message when a signal kills its child. The message distinguishes a signal from an exit status
- * (guard/recorded-end.ts). A bash that was started as `sh -c` prints no message while it is in POSIX mode.
+ * (guard/recorded-exit.ts). A bash that was started as `sh -c` prints no message while it is in POSIX mode.
  */
 export const REPORT_SIGNALS = '[ -z "$BASH_VERSION" ] || set +o posix\n'

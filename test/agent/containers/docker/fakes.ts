@@ -1,6 +1,6 @@
 // Fakes of the docker command and of containers, for tests in virtual time.
 
-import t, { type Test } from 'tap'
+import type { Test } from 'tap'
 import { DockerCgroups } from '../../../../src/agent/containers/docker/docker-cgroups.ts'
 import type {
   DockerResult,

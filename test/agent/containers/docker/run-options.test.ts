@@ -28,7 +28,7 @@ import { parseFlags } from '../../../../src/base/flags.ts'
 import type { CommandInfo } from '../../../../src/messages/command.ts'
 import type { ContainerInfo } from '../../../../src/messages/container.ts'
 import { parseResources } from '../../../../src/resources/parse.ts'
-import { inspected, SPEC, SETTINGS } from './fakes.ts'
+import { inspected, SPEC } from './fakes.ts'
 
 const SETTINGS: RunSettings = {
   token: 'abc',

@@ -113,7 +113,7 @@ t.test('the guard handles paths with spaces', async t => {
   const top = t.testdir({
     my: { 'other file': '' },
     'my run': { guards: {}, containers: { a: {} } },
-    'my root': { a: {} },
+    'my root': {},
   })
   writeFileSync(`${top}/my run/containers/a/cgroups`, `${token}\n${top}/my root/a\n`)
   writeFileSync(`${top}/lease`, `1 1\n${top}/my root\n`)

@@ -1,4 +1,4 @@
-// A program for rehearsal.test.ts: makes groups as an agent does whose container sees only its own part of control groups v2.
+// A program for preflight.test.ts: creates cgroups as an agent does whose container sees only its own part of control groups v2.
 // Arguments: the hierarchy's directory, and a controller.
 
 import { fileURLToPath } from 'node:url'
