@@ -8,11 +8,11 @@ import type { ChildProcess } from 'node:child_process'
 import type { Socket } from 'node:net'
 import { formatDuration } from '../../../base/duration.ts'
 import { messageOf } from '../../../base/errors.ts'
+import { SHELL_ENVIRONMENT } from '../processes/run-script.ts'
 import { shellQuote } from '../processes/shell-quote.ts'
 import { killGroup } from '../processes/signal-to.ts'
 import { spawnPiped } from '../processes/spawn-piped.ts'
 import { CGROUP_FUNCTIONS } from './cgroup-script.ts'
-import { SHELL_ENVIRONMENT } from './hierarchy.ts'
 
 /** How long the shell may take for one request. */
 const TIMEOUT_MS = 30_000

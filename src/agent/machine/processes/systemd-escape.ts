@@ -10,7 +10,7 @@
 
 import { dirname } from 'node:path'
 import type { Logger } from '../../../base/log.ts'
-import { runScript } from '../cgroups/hierarchy.ts'
+import { runScript } from './run-script.ts'
 import { readProcFile } from './process-table.ts'
 
 /** No container's cgroup has this name: ids of containers have no dots. */

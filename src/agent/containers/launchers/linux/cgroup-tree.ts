@@ -13,8 +13,9 @@ import {
   type CgroupShell,
   cgroupShell,
 } from '../../../machine/cgroups/cgroup-shell.ts'
-import { describeHierarchy, type Hierarchy, runScript } from '../../../machine/cgroups/hierarchy.ts'
+import { describeHierarchy, type Hierarchy } from '../../../machine/cgroups/hierarchy.ts'
 import { readProcFile } from '../../../machine/processes/process-table.ts'
+import { runScript } from '../../../machine/processes/run-script.ts'
 import type { Cgroup, Cgroups } from '../../spec/cgroups.ts'
 import { JOINED } from '../../spec/processes.ts'
 
