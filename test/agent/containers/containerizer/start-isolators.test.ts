@@ -102,7 +102,7 @@ t.test('startup fails if the host cannot support an isolator', async t => {
   await t.rejects(start(tree, 'cgroups/cpu', '--cgroups_hierarchy=/groups'), {
     code: 'not_found',
     message:
-      "The isolator 'cgroups/cpu' needs the controller 'cpuacct', which the control groups at '/groups' do not have.",
+      "The isolator 'cgroups/cpu' needs the cgroup controller 'cpuacct', which is not available at '/groups'.",
   })
   t.equal((await start(tree, 'cgroups/mem,cgroups/pids')).length, 2)
   const wrong = [

@@ -132,10 +132,10 @@ t.test('tasks share the pull of an image, and the last one to leave cancels it',
     'who wants the latest image does not ask whether there is one',
   )
   one.abort()
-  await t.rejects(waiting[0]!, /Failed to pull the image 'busybox': it is not wanted any more/)
+  await t.rejects(waiting[0]!, /Failed to pull the image 'busybox': the launch was cancelled/)
   t.notOk(pulls[0]!.signal.aborted, 'the other task still waits')
   two.abort()
-  await t.rejects(waiting[1]!, /not wanted/)
+  await t.rejects(waiting[1]!, /was cancelled/)
   t.ok(pulls[0]!.signal.aborted)
   t.notOk(pulls[1]!.signal.aborted)
   pulls[1]!.end(bad('manifest unknown'))
@@ -148,7 +148,7 @@ t.test('tasks share the pull of an image, and the last one to leave cancels it',
   pulls[2]!.end(good())
   await again
   const late = images.ensure('busybox', true, AbortSignal.abort())
-  await t.rejects(late, /not wanted/)
+  await t.rejects(late, /was cancelled/)
 })
 
 t.test('containers are inspected in batches, and only those of this agent', async t => {
@@ -250,7 +250,9 @@ t.test('the output and exit status of a docker command are returned', async t =>
       code: undefined,
       stderr: '\nthe command timed out after 0.05 s',
     })
-    t.match(await hangs.run([], { isLong, signal: AbortSignal.abort() }), { stderr: /not wanted/ })
+    t.match(await hangs.run([], { isLong, signal: AbortSignal.abort() }), {
+      stderr: /was cancelled/,
+    })
   }
 })
 

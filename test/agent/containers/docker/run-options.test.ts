@@ -283,11 +283,11 @@ t.test('unsupported settings are refused with the reason', async t => {
   for (const key of ['name', 'rm', 'restart', 'env-file', 'd']) {
     t.match(why({ parameters: [{ key, value: 'x' }] }), /reserved for the agent/)
   }
-  t.match(why({ parameters: [{ key: '-x y', value: '' }] }), /no option/)
+  t.match(why({ parameters: [{ key: '-x y', value: '' }] }), /not a valid Docker parameter/)
   t.match(why({}, volume({ host_path: '/a:/etc' })), /invalid volume path/)
-  t.match(why({}, volume({ host_path: '../../etc' })), /has a '\.\.'/)
+  t.match(why({}, volume({ host_path: '../../etc' })), /must not contain '\.\.'/)
   t.match(why({}, volume({ container_path: '/a:ro' })), /invalid volume path/)
-  t.match(why({}, volume({ source: { type: 'SECRET' } })), /from a SECRET/)
+  t.match(why({}, volume({ source: { type: 'SECRET' } })), /of type SECRET/)
   t.match(
     why({}, volume({ source: { type: 'DOCKER_VOLUME', docker_volume: { name: '/etc' } } })),
     /not a valid volume name/,
@@ -518,7 +518,7 @@ t.test("a container's cgroups are parsed from /proc", async t => {
 
 t.test('flags', async t => {
   t.strictSame([...(parseContainerizers('docker, mesos') as Set<string>)], ['docker', 'mesos'])
-  t.match(parseContainerizers('docker,'), /is no containerizer/)
+  t.match(parseContainerizers('docker,'), /unknown containerizer/)
   const errors = (...argv: string[]) => {
     const parsed = parseFlags(dockerFlags, { argv, env: {}, readFile: () => '' })
     if (!parsed.ok) return parsed.errors
@@ -552,7 +552,7 @@ t.test('unusual output of Docker is tolerated', async t => {
     env: {},
     readFile: () => '',
   })
-  t.match(parsed, { ok: false, errors: [/is no containerizer/] })
+  t.match(parsed, { ok: false, errors: [/unknown containerizer/] })
 })
 
 t.test('volumes in the sandbox may lie in a persistent volume', async t => {

@@ -116,9 +116,9 @@ t.test('an impossible volume is refused, with its path', skip, async t => {
     [host(`${top}/none`, 'x'), /host path '.*none' of a volume does not exist/],
     [host(top, '../x'), /path '\.\.\/x' of a volume contains '\.\.'/],
     [host(top, 'x/../../y'), /contains '\.\.'/],
-    [host(top, '.'), /path '\.' of a volume is the whole of it/],
-    [host(top, '/'), /is the whole of it/],
-    [host(top, `${top}/no-such`), /the machine has no directory '.*no-such'/],
+    [host(top, '.'), /path '\.' of a volume must not be/],
+    [host(top, '/'), /must not be '\.' or '\/'/],
+    [host(top, `${top}/no-such`), /.*no-such': the host has no such directory/],
     [
       {
         mode: 'RW',
@@ -133,7 +133,7 @@ t.test('an impossible volume is refused, with its path', skip, async t => {
         container_path: 'x',
         source: { type: 'SANDBOX_PATH', sandbox_path: { type: 'PARENT', path: 'x' } },
       },
-      /is of a parent, and the container has none/,
+      /has type PARENT, but the container has no parent/,
     ],
   ]
   for (const [volume, why] of refused) await t.rejects(run('true', withVolumes(volume)), why)
@@ -151,7 +151,7 @@ t.test('no volume can cover programs that the machine runs as root', skip, async
   })
   for (const path of ['/usr/bin', '/bin', '/usr', '/etc', '/proc', `${top}/programs`]) {
     const refused = run('true', { ...withVolumes(own(path)), user: 'nobody' })
-    await t.rejects(refused, /a volume may not be seen at '\/(usr|etc|proc|bin)/, path)
+    await t.rejects(refused, /a volume must not be mounted at '\/(usr|etc|proc|bin)/, path)
   }
   t.equal(text('stdout'), '')
   mkdirSync(`${top}/seen`)
@@ -353,9 +353,9 @@ t.test('paths of volumes are normalized', t => {
   t.equal(normalizePath('a//b/./c/'), 'a/b/c')
   t.equal(normalizePath('/a/b/'), '/a/b')
   t.throws(() => normalizePath('a/..'), /contains/)
-  t.throws(() => normalizePath('./'), /whole/)
-  t.throws(() => normalizePath(''), /no path/)
-  t.throws(() => normalizePath('a\0b'), /no path/)
+  t.throws(() => normalizePath('./'), /must not be/)
+  t.throws(() => normalizePath(''), /is empty or contains NUL/)
+  t.throws(() => normalizePath('a\0b'), /is empty or contains NUL/)
   t.end()
 })
 

@@ -74,8 +74,8 @@ t.test('the GPU flags are validated', async t => {
   }
   const isolation = '--isolation=cgroups/devices,gpu/nvidia'
   t.strictSame(errors('--master=a:1', isolation, '--nvidia_gpu_devices=0,2'), [])
-  t.match(errors('--master=a:1', '--nvidia_gpu_devices=0'), [/is for the isolator 'gpu\/nvidia'/])
-  t.match(errors('--master=a:1', isolation, '--nvidia_gpu_devices=0,0'), [/different numbers/])
+  t.match(errors('--master=a:1', '--nvidia_gpu_devices=0'), [/requires the isolator 'gpu\/nvidia'/])
+  t.match(errors('--master=a:1', isolation, '--nvidia_gpu_devices=0,0'), [/distinct numbers/])
   t.match(errors('--master=a:1', '--isolation=gpu/nvidia'), [/needs 'cgroups\/devices'/])
   t.match(validateResources('gpus:1.5'), /must be an unsigned integer/)
   const machine = {

@@ -202,8 +202,8 @@ t.test('rlimits are checked before anything runs', async t => {
     () =>
       prlimitArguments(limits)
   t.throws(why({ type: 'RLMT_CPU', soft: 3, hard: 2 }), /exceeds its hard limit/)
-  t.throws(why({ type: 'RLMT_CPU', soft: 3 }), /only one of/)
-  t.throws(why({ type: 'RLMT_CPU', hard: 3 }), /only one of/)
+  t.throws(why({ type: 'RLMT_CPU', soft: 3 }), /both a soft and a hard limit/)
+  t.throws(why({ type: 'RLMT_CPU', hard: 3 }), /both a soft and a hard limit/)
   t.throws(why({ type: 'RLMT_CPU' }, { type: 'RLMT_CPU' }), /RLMT_CPU is given more than once/)
   t.throws(why({}), /missing or unknown type/)
 })
@@ -246,7 +246,7 @@ t.test('a container has no more capabilities than were allowed', async t => {
     message: 'the capability CHOWN is requested, but the agent does not allow it',
   })
   const less = { ...both, bounding_capabilities: caps('CHOWN') }
-  await t.rejects(prefixOf(less), /^.*KILL .*its own bounding capabilities/)
+  await t.rejects(prefixOf(less), /^.*KILL .*the container's bounding capabilities/)
   await t.rejects(prefixOf({ capability_info: caps('SYS_ADMIN') }), /SYS_ADMIN is requested/)
   await t.rejects(prefixOf({ capability_info: caps('FLY') }), {
     code: 'invalid_value',

@@ -233,10 +233,7 @@ t.test('isolators are found by name, and are always in the same order', async t 
     ['posix/cpu', 'posix/mem', 'cgroups/cpu', 'cgroups/mem'],
   )
   t.equal((parseIsolation('cgroups/all') as Set<string>).size, 6)
-  t.match(
-    parseIsolation('cgroups/cpus'),
-    /'cgroups\/cpus' is no isolator of this agent; it has process, /,
-  )
+  t.match(parseIsolation('cgroups/cpus'), /unknown isolator 'cgroups\/cpus'; use one of process, /)
   for (const name of ISOLATORS) t.match(parseIsolation('x'), name)
   const errors = (...argv: string[]): string => {
     const parsed = parseFlags(agentFlags, {
@@ -253,11 +250,11 @@ t.test('isolators are found by name, and are always in the same order', async t 
     errors('--launcher=posix', '--isolation=cgroups/cpu'),
     /'cgroups\/cpu' needs '--launcher=linux'/,
   )
-  t.match(errors('--isolation=nothing'), /'nothing' is no isolator/)
-  t.match(errors('--isolation=constructor'), /'constructor' is no isolator/)
+  t.match(errors('--isolation=nothing'), /unknown isolator 'nothing'/)
+  t.match(errors('--isolation=constructor'), /unknown isolator 'constructor'/)
   t.match(
     errors('--cgroups_enable_cfs'),
-    /--cgroups_enable_cfs' is for the isolator 'cgroups\/cpu'/,
+    /--cgroups_enable_cfs' requires the isolator 'cgroups\/cpu'/,
   )
   t.match(
     errors(
@@ -265,12 +262,12 @@ t.test('isolators are found by name, and are always in the same order', async t 
       '--check_agent_port_range_only',
       '--container_ports_isolated_range=[1-9]',
     ),
-    /both say which ports are looked at/,
+    /mutually exclusive/,
   )
-  t.match(errors('--cgroups_root=../x'), /not the name of a group/)
-  t.match(errors('--bounding_capabilities={"capabilities":["FLY"]}'), /'FLY' is no capability/)
+  t.match(errors('--cgroups_root=../x'), /not a valid cgroup name/)
+  t.match(errors('--bounding_capabilities={"capabilities":["FLY"]}'), /unknown capability 'FLY'/)
   t.match(
     errors('--allowed_devices={"allowed_devices":[{"device":{"path":"/dev/x"}}]}'),
-    /allowed no access/,
+    /needs at least one of read, write and mknod/,
   )
 })

@@ -414,7 +414,7 @@ t.test('logs are not written to a directory that was replaced', async t => {
   closeSync(directory)
   closeSync(openDestination(`${top}/box`, known).directory)
   for (const other of [{ dev: known.dev + 1 }, { ino: known.ino + 1 }]) {
-    t.throws(() => openDestination(`${top}/box`, { ...known, ...other }), /another directory/)
+    t.throws(() => openDestination(`${top}/box`, { ...known, ...other }), /has been replaced/)
   }
   t.throws(() => openDestination(`${top}/link`), { code: /ENOTDIR|ELOOP/ })
   t.strictSame(opened(top), [])

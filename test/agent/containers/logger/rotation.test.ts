@@ -34,7 +34,7 @@ t.test('the options set how many files are retained', async t => {
   t.equal(parseOptions('rotate 1000'), 1000)
   t.match(parseOptions('rotate'), /unsupported option 'rotate'/)
   t.match(parseOptions('rotate 1 2'), /unsupported option 'rotate 1 2'/)
-  t.match(parseOptions('rotate x9'), /'x9' is not a number/)
+  t.match(parseOptions('rotate x9'), /invalid count 'x9'/)
   t.match(parseOptions('rotate x'), /invalid count 'x': expected a number from 0 to 1000/)
   t.equal(parseOptions(' rotate 3 \n\n rotate 0;'), 0)
   t.match(parseOptions('compress'), /unsupported option 'compress'/)

@@ -90,7 +90,7 @@ t.test('data is stored by disk, role and id, and is deleted with its volume', as
   await volumes.emptied()
   t.strictSame(readdirSync(`${top}/volumes/trash`), [])
   t.strictSame(readdirSync(`${top}/more/disk/volumes/trash`), [])
-  t.throws(() => volumes.find(all[0]!), /the data of the persistent volume 'v1' is gone/)
+  t.throws(() => volumes.find(all[0]!), /the data of the persistent volume 'v1' is missing/)
 })
 
 t.test('a MOUNT disk must be mounted, and keeps its root directory', asRoot, async t => {
@@ -247,7 +247,7 @@ t.test('volumes added to a running container are mounted only for it', skip, asy
   const taken = [seen(one, { containerPath: 'taken' })]
   await t.rejects(
     processes.addVolumes(next.containerId, taken),
-    /nothing could be mounted at 'taken'/,
+    /failed to mount a volume at 'taken'/,
   )
   processes.killTree(pid, 'SIGKILL')
   await exited

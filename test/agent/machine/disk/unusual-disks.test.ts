@@ -369,7 +369,7 @@ t.test('a volume is private unless it is shared, on every kind of disk', async t
   await volumes.remove(shared)
   await volumes.emptied()
   t.strictSame(readdirSync(`${top}/disk/volumes/trash`), [])
-  t.throws(() => volumes.find(shared), /the data of the persistent volume 'v' is gone/)
+  t.throws(() => volumes.find(shared), /the data of the persistent volume 'v' is missing/)
 
   for (const root of ['disk', 'work'])
     mkdirSync(`${top}/${root}/volumes/trash/3`, { recursive: true })

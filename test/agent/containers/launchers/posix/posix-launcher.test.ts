@@ -189,7 +189,7 @@ t.test('a program that could not be recorded does not run, and the reason is rep
   rmSync(`${top}/run/leases/${lease}`)
   const process = await processes.launch(spec('echo ran'))
   t.equal(await process.exited, 125 << 8)
-  t.match(process.whyNeverRan?.(), /could not be put on record: .*\/run\/containers\/c1\/pid/)
+  t.match(process.whyNeverRan?.(), /failed to write the pid file .*\/run\/containers\/c1\/pid/)
   t.equal(text('stdout'), '')
   writeFileSync(`${top}/run/leases/${lease}`, '')
   const other = await processes.launch(spec('exit 125'))
