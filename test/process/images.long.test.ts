@@ -77,7 +77,7 @@ t.test('tasks in images, and an agent that is killed', { skip }, async t => {
     await until(() => health() === true, 'it is found healthy', 30_000)
     const told = (id: string): string | undefined => scheduler.statuses.get(id)!.at(-1)!.message
     t.equal(told('t2'), 'Command exited with status 3')
-    t.match(told('t4'), /there is no image 'no\/such:1' in/)
+    t.match(told('t4'), /image 'no\/such:1' not found in/)
     const top = join(cluster.dir, 'agent')
     const containers = (): string[] => readdirSync(`${top}/provisioner/containers`)
     await until(() => containers().length === 2, 'those that have ended are gone')

@@ -47,7 +47,7 @@ t.test('mesos actors shows the actors of a master, of an agent, and one of them'
 
   const nobody = await outcome(real, ['actors', 'nobody', `--master=${real.address}`])
   t.equal(nobody.status, 1)
-  t.match(nobody.said, /There is no actor 'nobody' at 127[^]*List them with/)
+  t.match(nobody.said, /Actor 'nobody' not found at 127[^]*to list all actors/)
 })
 
 t.test('the built master accepts MARK_AGENT_GONE, also by its name in 9aa2847f', async t => {
