@@ -193,7 +193,7 @@ async function openCluster(scope: Scope, { isHeld = true } = {}) {
   const crowd = new Crowd(`127.0.0.1:${masterPort}`, isHeld)
   runtime.spawn(crowd)
   const url = `http://127.0.0.1:${agentPort}`
-  return { crowd, agent, startAgent, says: waitForLog, url }
+  return { crowd, agent, startAgent, waitForLog, url }
 }
 
 async function openThroughput(scope: Scope): Promise<Contest<typeof THROUGHPUT>> {
@@ -226,7 +226,7 @@ async function openCrowd(
   scope: Scope,
 ): Promise<Contest<typeof MEMORY | typeof STATISTICS | typeof RESTART>> {
   const cluster = await openCluster(scope)
-  const { crowd, says, startAgent, url } = cluster
+  const { crowd, waitForLog, startAgent, url } = cluster
   return {
     ours: async () => {
       await crowd.run(tasksOf(CROWD, '/bin/sleep 1000'), () => crowd.running === CROWD)
@@ -237,7 +237,7 @@ async function openCrowd(
       })
       cluster.agent.kill('SIGKILL')
       const from = performance.now()
-      await says(startAgent(), /back with the master/)
+      await waitForLog(startAgent(), /reregistered with the master/)
       const seconds = (performance.now() - from) / 1000
       const state = (await (await fetch(`${url}/state`)).json()) as State
       const tasks = state.frameworks[0]!.executors.reduce(
