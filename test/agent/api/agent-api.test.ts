@@ -413,3 +413,36 @@ t.test('Ctrl-p Ctrl-q, in whatever pieces', async t => {
   t.strictSame([...detach.take(Uint8Array.of(0x11, 5))], [])
   t.ok(detach.isDone)
 })
+
+t.test('input is only taken as a stream, and nothing else is', async t => {
+  const { s, id } = await apiScene()
+  const input = { type: 'CONTAINER_ID', container_id: id('a') }
+  t.match(await post(s, { type: 'ATTACH_CONTAINER_INPUT', attach_container_input: input }), {
+    status: 415,
+    text: /to be application\/recordio for ATTACH_CONTAINER_INPUT/,
+  })
+  const headers = {
+    'content-type': 'application/recordio',
+    'message-content-type': 'application/json',
+  }
+  const streamed = (text: string) => {
+    const pieces = async function* () {
+      yield encodeRecord(bytes(text))
+    }
+    return post(s, '', headers, pieces())
+  }
+  t.match(await streamed('{"type":"GET_HEALTH"}'), { status: 415, text: /for GET_HEALTH call/ })
+  t.match(await streamed('{'), { status: 400, text: /Failed to parse/ })
+})
+
+t.test('the older calls for nested containers kill and remove them', async t => {
+  const { s, id, joins } = await apiScene()
+  joins.hangs = true
+  await post(s, session(id('a')), JSON_TYPE)
+  const call = (type: string, more: object = {}) =>
+    post(s, { type, [type.toLowerCase()]: { container_id: id('a'), ...more } })
+  t.not((await call('REMOVE_NESTED_CONTAINER')).status, 200, 'it still runs')
+  t.equal((await call('KILL_NESTED_CONTAINER', { signal: 15 })).status, 200)
+  t.strictSame(joins.killed, ['SIGTERM'])
+  t.equal((await call('REMOVE_NESTED_CONTAINER')).status, 200)
+})

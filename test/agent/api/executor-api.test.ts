@@ -5,8 +5,10 @@ import t from 'tap'
 import { executorApiErrors, validateSocketPath } from '../../../src/agent/executors/flags.ts'
 import { clusterTokens, webTokens } from '../../../src/agent/executors/tokens.ts'
 import { exitedWith } from '../../../src/agent/machine/processes/wait-status.ts'
+import { deferred } from '../../../src/base/deferred.ts'
 import { HttpExecutor, uuid } from '../http-executor.ts'
 import { AWARE, command, custom, type Scene, scene, type SceneOptions } from '../world.ts'
+import { stateOf } from '../fake-host.ts'
 
 interface Play extends Scene {
   readonly executor: HttpExecutor
@@ -317,4 +319,33 @@ t.test('an executor without a valid token is told how to prove who it is', async
   t.strictSame(await challenge({ authorization: 'Basic eDp5' }), [401, realm])
   const wrong = { authorization: 'Bearer x' }
   t.strictSame(await challenge(wrong), [401, `${realm}, error="invalid_token"`])
+})
+
+t.test('executors that subscribe before their start is known wait for it', async t => {
+  const s = await scene({ program: () => ({}) })
+  const known = deferred()
+  const launch = s.processes.launch.bind(s.processes)
+  s.processes.launch = async spec => {
+    const process = await launch(spec)
+    await known.promise
+    return process
+  }
+  s.master.run(AWARE, custom('a'))
+  await s.world.until(() => s.processes.launched.length === 1, 'the executor is started')
+  const answers = [new HttpExecutor(s).subscribe(), new HttpExecutor(s).subscribe()]
+  await s.world.settle()
+  t.equal(await stateOf(Promise.race(answers)), 'pending')
+  known.resolve()
+  await s.world.settle()
+  t.match(await Promise.all(answers), [{ status: 200 }, { status: 200 }])
+})
+
+t.test('an executor of an agent with another id is sent away', async t => {
+  const s = await scene({ program: () => ({}) })
+  s.master.run(AWARE, custom('a'))
+  await s.world.until(() => s.processes.launched.length === 1, 'the executor is started')
+  await s.world.advance(100)
+  const executor = new HttpExecutor(s)
+  await executor.subscribe({ agent_id: { value: 'other' } })
+  t.strictSame([executor.seen, executor.isOpen], [['SHUTDOWN'], false])
 })

@@ -1,7 +1,7 @@
 import { mkdir, symlink, writeFile } from 'node:fs/promises'
 import t from 'tap'
 import { bodyText } from '../../../src/actors/http.ts'
-import { modeText } from '../../../src/agent/api/file-mode.ts'
+import { modeText, modeOf } from '../../../src/agent/api/file-mode.ts'
 import { FilesActor, MAX_DOWNLOAD_BYTES } from '../../../src/agent/api/files.ts'
 import type { SandboxFiles } from '../../../src/agent/machine/disk/sandbox-files.ts'
 import { SystemFiles } from '../../../src/agent/machine/disk/system-sandbox-files.ts'
@@ -315,4 +315,17 @@ t.test('downloads, and why some are refused', async t => {
     status: 413,
     body: /^The file has 67108865 /,
   })
+})
+
+t.test('modes of files as text, and back', t => {
+  const modes: [number, string][] = [
+    [0o104_755, '-rwsr-xr-x'],
+    [0o042_640, 'drw-r-S---'],
+    [0o041_777, 'drwxrwxrwt'],
+    [0o145_124, 's--s-w-r-T'],
+    [0o000_001, '?--------x'],
+  ]
+  for (const [mode, text] of modes) t.strictSame([modeText(mode), modeOf(text)], [text, mode])
+  t.equal(modeOf(''), 0)
+  t.end()
 })

@@ -4,8 +4,10 @@
 import t from 'tap'
 import type { AgentOptions } from '../../../src/agent/context.ts'
 import { agentDir } from '../../../src/agent/machine/disk/paths.ts'
+import { StandaloneContainers } from '../../../src/agent/api/standalone.ts'
 import { apiScene, post, read, session } from './fixture.ts'
 import { type Scene, scene } from '../world.ts'
+import { turns } from '../fake-host.ts'
 
 const SANDBOX = '/work/containers/one'
 const scalar = (name: string, value: number) => ({ name, type: 'SCALAR', scalar: { value } })
@@ -245,4 +247,24 @@ t.test('a damaged record is named', async t => {
   s.checkpoints.files.set(path, 'nonsense\n')
   s.crashAgent()
   await t.rejects(s.restartAgent(), { message: /container\.info/ })
+})
+
+t.test('removals of one standalone container take turns', async t => {
+  const discards: ((isGone: boolean) => void)[] = []
+  const files = { status: async () => ({}), list: async () => ['one', 'one2'] }
+  const gc = { discard: () => new Promise(resolve => discards.push(resolve)) }
+  const agent = { options: { workDir: '/w', files, gc }, attachments: { attach: () => {} } }
+  const containers = new StandaloneContainers(agent as never)
+  const removals = [containers.remove('one'), containers.remove('one')]
+  await turns()
+  t.equal(discards.length, 1)
+  discards[0]!(false)
+  await turns()
+  removals.push(containers.remove('one'))
+  await turns()
+  t.equal(discards.length, 2)
+  discards[1]!(true)
+  await turns()
+  discards[2]!(true)
+  t.strictSame(await Promise.all(removals), ['failed', 'removed', 'removed'])
 })

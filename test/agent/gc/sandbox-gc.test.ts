@@ -11,6 +11,7 @@ import { recover } from '../../../src/agent/checkpoint/recover.ts'
 import { SystemDisk } from '../../../src/agent/machine/disk/system-checkpoint-disk.ts'
 import { Trash } from '../../../src/agent/machine/disk/trash.ts'
 import { World } from '../../../src/sim/world.ts'
+import { deferred } from '../../../src/base/deferred.ts'
 import { AWARE, command, scene } from '../world.ts'
 
 const DAY_MS = 24 * 60 * 60_000
@@ -215,4 +216,66 @@ t.test('of checkpoints, what holds no run is abandoned', async t => {
   const executor = `${workDir}/meta/slaves/S0/frameworks/F/executors/e`
   mkdirSync(`${executor}/runs`, { recursive: true })
   t.strictSame((await recover({ disk, workDir, strict: true }))?.abandoned, [executor])
+})
+
+function collector(found: () => Promise<{ path: string; ageMs: number }[]>) {
+  const log = collectingLogger()
+  const world = new World({ log })
+  const removed: string[] = []
+  const disk = {
+    find: found,
+    used: async () => 0,
+    remove: async (path: string) => void removed.push(path),
+  }
+  const settings = { delayMs: 3_000, headroom: 0, intervalMs: 1_000 }
+  return { log, world, removed, gc: new SandboxGc({ ...settings, disk, clock: world.clock, log }) }
+}
+
+t.test('a sandbox goes at the look at which it is as old as it may be, and once', async t => {
+  const { gc, world, removed } = collector(async () => [{ path: '/found', ageMs: 2_000 }])
+  await gc.begin(() => false)
+  gc.ended('/ended')
+  gc.ended('/discarded')
+  t.equal(await gc.discard('/discarded'), true)
+  await world.advance(1_500)
+  t.strictSame(removed, ['/discarded', '/found'])
+  await world.advance(2_000)
+  t.strictSame(removed, ['/discarded', '/found', '/ended'])
+  const counts: Record<string, unknown> = {}
+  gc.measure({
+    gauge: (name, _, about) => void (counts[name] = typeof about === 'object' && about?.counts),
+  })
+  t.strictSame(
+    Object.keys(counts).filter(name => counts[name]),
+    ['gc/path_removals_succeeded', 'gc/path_removals_failed'],
+  )
+})
+
+t.test('a collector that cannot look for old sandboxes still removes new ones', async t => {
+  const { gc, world, removed, log } = collector(() => Promise.reject(new Error('no disk')))
+  await gc.begin(() => false)
+  gc.ended('/ended')
+  await world.advance(4_500)
+  t.strictSame([removed, log.messages('warn').length], [['/ended'], 1])
+})
+
+t.test('an agent begins its collector, and ends it with itself', async t => {
+  const { gc, world, removed } = collector(async () => [{ path: '/found', ageMs: 9_000 }])
+  const s = await scene({ options: { gc } })
+  await world.advance(1_500)
+  s.master.say.tell('shutdown', { message: 'enough' })
+  await s.world.advance(100)
+  gc.ended('/later')
+  await world.advance(9_000)
+  t.strictSame(removed, ['/found'])
+})
+
+t.test('an agent that registers during the search keeps its own checkpoints', async t => {
+  const search = deferred<{ path: string; ageMs: number }[]>()
+  const { gc, world, removed } = collector(() => search.promise)
+  const s = await scene({ options: { gc } })
+  const paths = [s.master.agentId, 'earlier'].map(id => `/work/meta/slaves/${id}`)
+  search.resolve(paths.map(path => ({ path, ageMs: 0 })))
+  await world.advance(9_000)
+  t.strictSame(removed, ['/work/meta/slaves/earlier'])
 })
