@@ -1,4 +1,4 @@
-// Empty books of an agent (`AgentState`), for tests without an agent.
+// An empty `AgentState` for tests without an agent.
 
 import {
   type AgentExecutor,

@@ -1,4 +1,4 @@
-// The judges of `npm run chaos` find what is wrong.
+// The checks of `npm run chaos` detect violations.
 
 import { spawnSync } from 'node:child_process'
 import t from 'tap'
@@ -9,7 +9,7 @@ import { chooseFault, kindsFor } from './faults.ts'
 import { Terms } from './terms.ts'
 import { disagreements, type Held, interleavings, losses, type ReplicaLog } from './verify.ts'
 
-t.test('a wrong option is refused', async t => {
+t.test('rejects an invalid option', async t => {
   const words = ['build/test/chaos/main.js', '--seed=x']
   const { status, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' })
   t.equal(status, 2)
@@ -54,7 +54,7 @@ const replica = (name: string, held: readonly Held[]): ReplicaLog => ({
   held: new Map(held.map((it, i) => [i + 1, it])),
 })
 
-t.test('what is wrong with logs is found', async t => {
+t.test('detects inconsistent logs', async t => {
   const a = entry('A', 1_000, 'A-S0')
   const b = entry('B', 2_000, 'B-S0')
   const whole = replica('one', [a, b])
@@ -74,7 +74,7 @@ t.test('what is wrong with logs is found', async t => {
   t.match(interleavings([replica('one', [a, entry('B', 500)])]), [/B began 500 ms before A ended/])
 })
 
-t.test('who leads after another one has begun is found', async t => {
+t.test('detects a master that still leads after its successor started', async t => {
   const terms = new Terms()
   const old = { address: 'h0', incarnation: 1 }
   const young = { address: 'h1', incarnation: 1 }
@@ -89,7 +89,7 @@ t.test('who leads after another one has begun is found', async t => {
   t.match(terms.problems(), [/^h0 \(process 1\) answered as the leader .* 250 ms after h1/])
 })
 
-t.test('a distribution', async t => {
+t.test('formats a distribution', async t => {
   const text = distributionText(new Map([['kill', [10, 20, 30, 4_000]]]))
   t.match(text, /kill +4 +20 +4000 +4000 +4000/)
   t.match(text, /all +4/)

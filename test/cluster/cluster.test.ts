@@ -1,4 +1,4 @@
-// A whole cluster in virtual time: tasks run and end, and survive the deaths that they must survive.
+// A whole cluster in virtual time: tasks run, finish and survive process failures.
 
 import t from 'tap'
 import { collectingLogger } from '../../src/base/log.ts'
@@ -59,7 +59,7 @@ t.test(
   },
 )
 
-t.test('launches that a dying master swallowed are asked about, and made again', async t => {
+t.test('launches lost by a dying master are reconciled and retried', async t => {
   const c = await cluster(1)
   class Unlucky extends Batch {
     #launched = false
@@ -170,7 +170,7 @@ t.test('50 frameworks that always want more get their share', async t => {
   t.same(c.world.fatalities, [])
 })
 
-t.test('a partition of an agent: it is given up by its silence, and comes back', async t => {
+t.test('a partitioned agent times out and later returns', async t => {
   const c = await cluster(1)
   const capabilities = [{ type: 'PARTITION_AWARE' }]
   const { scheduler } = c.run(new Batch(repeat('sleep 600', 4), { capabilities, checkpoint: true }))

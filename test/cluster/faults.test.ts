@@ -1,4 +1,4 @@
-// A whole simulated cluster meets faults of machines and networks, one at a time.
+// A simulated cluster under host and network faults, one at a time.
 
 import t, { type Test } from 'tap'
 import { seconds } from '../../src/base/duration.ts'
@@ -30,7 +30,7 @@ async function withCluster(
   t.strictSame(c.world.leftovers(), [])
 }
 
-t.test('an agent that stood still for minutes takes up where it was', t =>
+t.test('an agent resumes after being paused for minutes', t =>
   withCluster(t, 1, async c => {
     const { scheduler } = c.run(
       new Batch(['sleep 30', 'sleep 600'], { capabilities, checkpoint: true }),
@@ -48,7 +48,7 @@ t.test('an agent that stood still for minutes takes up where it was', t =>
   }),
 )
 
-t.test('a master that stood still for minutes gives nobody up for that', t =>
+t.test('a master that was paused for minutes marks nobody as lost', t =>
   withCluster(t, 2, async c => {
     const { scheduler } = c.run(new Batch(Array(8).fill('sleep 900'), { failover_timeout: 900 }))
     await c.until(() => scheduler.count('TASK_RUNNING') === 8, 'tasks run')
@@ -132,7 +132,7 @@ t.test('updates that come again with another connection change nothing', t =>
   }),
 )
 
-t.test('clocks that disagree by hours, and in their pace, are no hindrance', async t => {
+t.test('clock skew and drift do no harm', async t => {
   const c = new Cluster(1)
   c.world.skew(MASTER, { rate: 1.2, offsetMs: -7_200_000 })
   c.world.skew('10.0.1.1:5051', { rate: 0.8, offsetMs: 7_200_000 })

@@ -33,7 +33,7 @@ class Keeper extends Scheduler {
   }
 }
 
-t.test('age and maker outlive agent, master and framework', async t => {
+t.test("a reservation's age and creator survive its agent, master and framework", async t => {
   const c = new Cluster(1)
   await c.startMaster()
   const agent = c.startAgent()

@@ -1,4 +1,5 @@
-// From any one living master agents and schedulers find the leader, follow it as the masters change, and say why there is none.
+// Agents and schedulers find the leader from any live master, follow membership changes, and report
+// why there is no leader.
 
 import t from 'tap'
 import { Actor, type Context } from '../../src/actors/actor.ts'
@@ -133,7 +134,7 @@ t.test('one master that does not lead is enough, and all may be replaced later',
   t.equal(s.world.fatalities.length, 0)
 })
 
-t.test('a single master that gets company is followed', async t => {
+t.test('follows a single master that gains peers', async t => {
   const s = new Scene()
   s.members = []
   s.leader = A
@@ -150,7 +151,7 @@ t.test('a single master that gets company is followed', async t => {
   t.strictSame(heard.slice(1), [`master@${C}`])
 })
 
-t.test('a single master is asked seldom', async t => {
+t.test('a single master is polled rarely', async t => {
   const s = new Scene()
   s.members = []
   s.leader = A
@@ -169,7 +170,7 @@ t.test('a single master is asked seldom', async t => {
   t.ok(questions <= 12, `${questions} in five minutes`)
 })
 
-t.test('masters are asked in turns, and all of them only now and then', async t => {
+t.test('masters are polled in rotation, and all together only occasionally', async t => {
   const s = new Scene()
   const asked = new Map<Address, number>([A, B, C].map(at => [at, 0]))
   for (const at of [A, B, C]) {
@@ -203,23 +204,20 @@ t.test('some of the given masters are gone', async t => {
   t.strictSame(heard, [`master@${E}`])
 })
 
-t.test(
-  'a master that was removed, and knows it not, misleads for half a minute at most',
-  async t => {
-    const s = new Scene()
-    s.start(A, B, C)
-    const { heard } = s.find(A, B, C)
-    await s.world.advance(100)
-    t.strictSame(heard, [`master@${B}`])
-    // Two of three still say that B leads.
-    s.kill(B)
-    s.leader = D
-    s.start(D)
-    s.members = [D]
-    await s.world.advance(40_000)
-    t.strictSame(heard.slice(1), [`master@${D}`])
-  },
-)
+t.test('a master unaware of its removal misleads for at most 30 seconds', async t => {
+  const s = new Scene()
+  s.start(A, B, C)
+  const { heard } = s.find(A, B, C)
+  await s.world.advance(100)
+  t.strictSame(heard, [`master@${B}`])
+  // Two of three still say that B leads.
+  s.kill(B)
+  s.leader = D
+  s.start(D)
+  s.members = [D]
+  await s.world.advance(40_000)
+  t.strictSame(heard.slice(1), [`master@${D}`])
+})
 
 t.test('masters of an older version', async t => {
   const s = new Scene()
@@ -256,7 +254,7 @@ t.test('why no leader is found', async t => {
   t.strictSame(finder.heard, [`master@${C}`])
 })
 
-t.test('a single master that is silent is left to whoever tries to reach it', async t => {
+t.test('an unresponsive single master is left to the connecting client', async t => {
   const s = new Scene()
   const finder = s.find(A)
   await s.world.advance(60_000)
@@ -286,7 +284,7 @@ t.test('a leader is asked by its second address only if the first one is silent'
   t.same((await search([], () => Promise.resolve(undefined))).leader, undefined)
 })
 
-t.test('masters that name ever more masters are asked no more at some point', async t => {
+t.test('the number of discovered masters is bounded', async t => {
   let last = 0
   const { responses } = await search(['m0:1'], () =>
     Promise.resolve({ leads: false, leader: [], masters: [`m${++last}:1`] }),
@@ -317,7 +315,7 @@ function answering(s: Scene, said: Detected): Answering {
   return master
 }
 
-t.test('a single master that leads is waited at for long, and never searched again', async t => {
+t.test('a single leading master is long-polled and never searched for again', async t => {
   const s = new Scene()
   const master = answering(s, { id: infoOf(A).id, leader: infoOf(A), masters: ['no one'] })
   const finder = s.find(A)
@@ -440,7 +438,7 @@ t.test('the second address of a leader is asked once the first is known to be si
   }
 })
 
-t.test('a master that is elected and does not lead yet is told as such', async t => {
+t.test('reports a master that is elected but not yet leading', async t => {
   const said = new Map([[A, { leads: false, leader: [A], masters: [] }]])
   t.equal(whyNoLeader(said), `${A} is elected and still recovering`)
 })

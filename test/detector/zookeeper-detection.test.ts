@@ -1,4 +1,4 @@
-// Finding who leads in ZooKeeper: what is said there is believed only if it is understood, and a wrong path is told.
+// Leader detection through ZooKeeper, including malformed nodes and wrong paths.
 
 import t from 'tap'
 import { Actor } from '../../src/actors/actor.ts'
@@ -48,7 +48,7 @@ function finding() {
   return { world, zk, finder, log }
 }
 
-t.test('whoever leads is told, each time that it is another one', async t => {
+t.test('reports each change of the leader', async t => {
   const { world, zk, finder } = finding()
   zk.put('/mesos', '')
   zk.put(`${NODE}5`, infoOf('a'))
@@ -66,7 +66,7 @@ t.test('whoever leads is told, each time that it is another one', async t => {
   t.equal(finder.heard.length, 3, 'another process at the same address is another master')
 })
 
-t.test('a path that is not there is told, and waited for', async t => {
+t.test('a missing path is reported and awaited', async t => {
   const { world, zk, finder, log } = finding()
   await world.advance(1_000)
   const said = log.records.filter(r => r.message.includes('there is no /mesos in ZooKeeper'))
@@ -78,7 +78,7 @@ t.test('a path that is not there is told, and waited for', async t => {
   t.equal(finder.heard.length, 1, 'at once')
 })
 
-t.test('what is not understood leads nobody astray', async t => {
+t.test('malformed nodes are not taken for a leader', async t => {
   for (const wrong of [
     '',
     'no JSON',
@@ -114,7 +114,7 @@ t.test('while ZooKeeper is away nothing changes, and its notices may get lost', 
   t.strictSame(finder.heard, ['master@10.0.0.1:5050', 'master@10.0.0.2:5050'])
 })
 
-t.test('where a master is, by what it says', async t => {
+t.test("derives a master's address from its node", async t => {
   const read = (more: object) =>
     leaderPid(parseMasterInfo(JSON.stringify({ id: 'a', ip: 0, port: 1, ...more }))!)
   t.equal(read({ pid: 'master@h:5050' }), 'master@h:5050')

@@ -1,4 +1,4 @@
-// Three processes with one scheduler between them: its records, and the requests that reach the others.
+// Three replicas of one scheduler: replicated records, and requests to standbys.
 
 import t from 'tap'
 import { bodyText } from '../../src/actors/http.ts'
@@ -48,7 +48,7 @@ t.test('a page may be opened under a name that only the standby has', async t =>
   await trio.world.stop()
 })
 
-t.test('the log is shortened while records change, and loses none', async t => {
+t.test('the log is compacted while records change, and loses none', async t => {
   const trio = new Trio()
   for (const host of HOSTS) trio.start(host)
   await trio.world.until(() => trio.leader !== undefined, 'a leader')
@@ -66,7 +66,7 @@ t.test('the log is shortened while records change, and loses none', async t => {
   await trio.world.stop()
 })
 
-t.test('a log with large records is shortened by entries that fit into messages', async t => {
+t.test('a log with large records is compacted in entries that fit into messages', async t => {
   const trio = new Trio()
   for (const host of HOSTS) trio.start(host)
   await trio.world.until(() => trio.leader !== undefined, 'a leader')
@@ -98,7 +98,7 @@ t.test('changes that are too large are refused, and the process goes on', async 
   await trio.world.stop()
 })
 
-t.test('a process hears of the end of its scheduler, since it has to make way', async t => {
+t.test('a process is notified when its scheduler stops, so that it can step down', async t => {
   const trio = new Trio()
   for (const host of HOSTS) trio.start(host)
   await trio.world.until(() => trio.leader !== undefined, 'a leader')

@@ -1,4 +1,4 @@
-// Processes that elect a leader among themselves: who holds the leadership, and who ends.
+// Leader election among scheduler processes.
 
 import t from 'tap'
 import { silentLogger } from '../../src/base/log.ts'
@@ -6,7 +6,7 @@ import { leadsByElection } from '../../src/failover/leadership.ts'
 import { World } from '../../src/sim/world.ts'
 import { HOSTS } from './trio.ts'
 
-t.test('a leader that is cut off from the others ends, and these know of none', async t => {
+t.test('a partitioned leader exits, and the others see no leader', async t => {
   const world = new World({ log: silentLogger })
   const [first, ...others] = HOSTS
   const told: (string | undefined)[] = []

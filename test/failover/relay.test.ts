@@ -1,4 +1,5 @@
-// A standby passes a request on to the leader: what the leader sees of it, and what the client hears if that fails.
+// A standby forwards requests to the leader: what the leader receives, and what the client gets on
+// failure.
 
 import t, { type Test } from 'tap'
 import { bodyText, type HttpRequest, type HttpResponse } from '../../src/actors/http.ts'
@@ -48,7 +49,7 @@ t.test('the leader sees the request as it came, and the client its answer', asyn
   t.equal(String(seen[0]!.query), 'x=1&x=2')
 })
 
-t.test('the leader is told who asked, and under which name', async t => {
+t.test('the leader receives the original caller and host name', async t => {
   const { seen, ask } = pair(t)
   const before = { 'x-forwarded-for': '10.9.9.9', 'x-forwarded-host': 'proxy' }
   await ask({ headers: { host: 'standby' }, clientIp: '10.1.1.1' })

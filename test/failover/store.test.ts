@@ -1,4 +1,4 @@
-// The records of a single process in its log: what is read again, and when the log is shortened.
+// The record store of a single process: recovery and log compaction.
 
 import t, { type Test } from 'tap'
 import { Actor } from '../../src/actors/actor.ts'
@@ -72,7 +72,7 @@ t.test('the next process finds the latest value of each record that was not remo
   )
 })
 
-t.test('a log is shortened after more than a thousand changes, across restarts', async t => {
+t.test('a log is compacted after more than a thousand changes, across restarts', async t => {
   const first = await started(t)
   await first.commit(again(999))
   const { commit, entries } = await first.restarted()
@@ -86,7 +86,7 @@ t.test('a log is shortened after more than a thousand changes, across restarts',
   t.strictSame(await entries(), [0, 1])
 })
 
-t.test('a log of many records is shortened after more changes than these', async t => {
+t.test('a log is compacted only after more changes than it has records', async t => {
   const { commit, entries, restarted } = await started(t)
   await commit(records(1_050, 1))
   t.strictSame(await entries(), [1_050])
@@ -95,7 +95,7 @@ t.test('a log of many records is shortened after more changes than these', async
   t.equal((await restarted()).store.tables.get('t')!.size, 1_040)
 })
 
-t.test('a record that is removed while the log is shortened stays removed', async t => {
+t.test('a record removed during compaction stays removed', async t => {
   const { store, done, entries, restarted } = await started(t)
   const many = [...records(600, 1), ...again(401)]
   await done(

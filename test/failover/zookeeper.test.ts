@@ -64,7 +64,7 @@ t.test('other schedulers and masters may have the same path', async t => {
   await trio.world.stop()
 })
 
-t.test('a process too many ends, and says why; one that replaces another stays', async t => {
+t.test('a surplus process exits with a reason; a replacement stays', async t => {
   const trio = await started()
   trio.start('10.0.0.4:80')
   await trio.world.advance(3 * SESSION_MS)

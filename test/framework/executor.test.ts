@@ -53,7 +53,7 @@ async function connected(more: Record<string, string> = {}) {
   return { world, agent, executor, ended, runtime }
 }
 
-t.test('what happens while it subscribes reaches the agent as well', async t => {
+t.test('events during subscription also reach the agent', async t => {
   const world = new World({ log: collectingLogger() })
   const agent = new ScriptedAgent()
   world.start(AGENT).spawn(agent, 'slave(1)')
@@ -157,7 +157,7 @@ t.test('subscribes, launches in order, and fills in what a status needs', async 
   await world.stop()
 })
 
-t.test('what is not acknowledged is told again after a reconnection', async t => {
+t.test('unacknowledged updates are resent after a reconnection', async t => {
   const { agent, executor, world, ended } = await connected({
     MESOS_CHECKPOINT: '1',
     MESOS_RECOVERY_TIMEOUT: '60secs',
@@ -197,22 +197,19 @@ t.test('what is not acknowledged is told again after a reconnection', async t =>
   await world.stop()
 })
 
-t.test(
-  'however long the agent was away, it is reached sooner than it gives its executors up',
-  async t => {
-    const { executor, world } = await connected({
-      MESOS_CHECKPOINT: '1',
-      MESOS_RECOVERY_TIMEOUT: '15mins',
-      MESOS_SUBSCRIPTION_BACKOFF_MAX: '2secs',
-    })
-    world.crash(AGENT)
-    await world.advance(600_000)
-    world.start(AGENT).spawn(new ScriptedAgent(), 'slave(1)')
-    await world.until(() => executor.isSubscribed, 'subscribed again', 1_500)
-    t.ok(executor.isSubscribed)
-    await world.stop()
-  },
-)
+t.test("reconnects before the agent's timeout, however long the agent was down", async t => {
+  const { executor, world } = await connected({
+    MESOS_CHECKPOINT: '1',
+    MESOS_RECOVERY_TIMEOUT: '15mins',
+    MESOS_SUBSCRIPTION_BACKOFF_MAX: '2secs',
+  })
+  world.crash(AGENT)
+  await world.advance(600_000)
+  world.start(AGENT).spawn(new ScriptedAgent(), 'slave(1)')
+  await world.until(() => executor.isSubscribed, 'subscribed again', 1_500)
+  t.ok(executor.isSubscribed)
+  await world.stop()
+})
 
 t.test('an agent that is back and has no use for an executor is obeyed', async t => {
   const { executor, world, ended } = await connected({
@@ -248,7 +245,7 @@ t.test('only the agent that answered is obeyed', async t => {
   await world.stop()
 })
 
-t.test('a state arrives, whatever is said with it', async t => {
+t.test("a task's state arrives even with an oversized status", async t => {
   const { agent, executor, world } = await connected()
   agent.launch('a')
   await world.advance(10)
@@ -275,7 +272,7 @@ t.test('without checkpoints it ends with its agent, though not with a connection
   await world.stop()
 })
 
-t.test('shutdown waits for its last words to be stored, but not for ever', async t => {
+t.test('shutdown waits a bounded time for final updates to be stored', async t => {
   for (const acknowledged of [true, false]) {
     const { agent, executor, world, runtime } = await connected()
     agent.launch('a')

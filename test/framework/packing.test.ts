@@ -41,7 +41,7 @@ t.test(
   },
 )
 
-t.test('one that does not fit is passed over, and order is kept', async t => {
+t.test('a task that does not fit is skipped, and order is kept', async t => {
   const { tasks, rest } = pack(offerOf('O1', 'S1', 1, 100), [
     task('a', { cpus: 0.4 }),
     task('big', { cpus: 5 }),
@@ -53,7 +53,7 @@ t.test('one that does not fit is passed over, and order is kept', async t => {
   t.same(names(rest), ['big', 'c'])
 })
 
-t.test('however many wait, each is packed as if it were looked at alone', async t => {
+t.test('packing many tasks equals packing them one by one', async t => {
   const size = fc.record({
     cpus: fc.integer({ min: 0, max: 6 }),
     mem: fc.integer({ min: 0, max: 6 }),
@@ -90,7 +90,7 @@ t.test(
   },
 )
 
-t.test('never more than was offered, and nothing left that would have fitted', async () => {
+t.test('never exceeds the offer, and leaves no task that would fit', async () => {
   const need = fc.record({
     cpus: fc.integer({ min: 0, max: 30 }),
     mem: fc.integer({ min: 0, max: 30 }),

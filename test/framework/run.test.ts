@@ -137,7 +137,7 @@ t.test('the exit status of an executor says whether it was asked to end', async 
   t.equal(await status(() => process.emit('SIGTERM')), 143)
 })
 
-t.test('a Ctrl-C that comes twice within moments is one; a later one ends at once', t => {
+t.test('two Ctrl-Cs in quick succession count as one; a later one exits immediately', t => {
   let nowMs = 1_000
   t.capture(performance, 'now', () => nowMs)
   const listeners = () => ['SIGINT', 'SIGTERM'].map(signal => process.listenerCount(signal))
@@ -212,7 +212,7 @@ function pipedInput(t: Test): PassThrough {
   return value
 }
 
-t.test('the end of the parent is told once, and only if the parent has asked for that', async t => {
+t.test("the parent's exit is reported once, and only if the parent requested it", async t => {
   const stdin = Object.assign(pipedInput(t), { unref: () => void heard.push('unref') })
   const heard: string[] = []
   environment(t, {})
@@ -240,7 +240,7 @@ t.test(
   },
 )
 
-t.test('a second signal ends the process at once, with the status of that signal', async t => {
+t.test("a second signal exits immediately with that signal's status", async t => {
   const { address } = await master(t)
   const exits = t.capture(process, 'exit', (() => {}) as typeof process.exit)
   const now = performance.now.bind(performance)

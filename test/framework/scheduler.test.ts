@@ -84,7 +84,7 @@ const status = (state: TaskStatus['state'], more: Partial<TaskStatus> = {}): Tas
 })
 const uuid = 'AAECAwQFBgcICQoLDA0ODw=='
 
-t.test('subscribes with what it is, and keeps the id it is given', async t => {
+t.test('subscribes with its framework info, and keeps the assigned id', async t => {
   const { master, scheduler, world } = await connected()
   const [call] = master.of('SUBSCRIBE')
   t.equal(call?.framework_id, undefined)
@@ -121,7 +121,7 @@ t.test('a framework has the capabilities of this library, each once', t => {
   t.end()
 })
 
-t.test('who does not want offers need not decline them', async t => {
+t.test('a scheduler that wants no offers need not decline them', async t => {
   class Modest extends Scheduler {
     constructor() {
       super({ master: MASTER, framework: { name: 'modest' } })
@@ -143,7 +143,7 @@ t.test('refuses a master that is no address, and says what one looks like', asyn
   }
 })
 
-t.test('a scheduler that only runScheduler could tell where its master is says so', async t => {
+t.test('a scheduler whose master only runScheduler can resolve reports that', async t => {
   const log = collectingLogger()
   const world = new World({ log })
   const runtime = world.start('nat-1:0')
@@ -290,7 +290,7 @@ t.test('verbs become calls under the framework id', async t => {
   await world.stop()
 })
 
-t.test('operations with an id are asked about, told and acknowledged as tasks are', async t => {
+t.test('operations with an id are reconciled, reported and acknowledged like tasks', async t => {
   const [operation_id, agent_id] = [{ value: 'o1' }, { value: 'S1' }]
   const told: OperationStatus = {
     operation_id,
@@ -346,7 +346,7 @@ t.test('operations with an id are asked about, told and acknowledged as tasks ar
   await explicit.world.stop()
 })
 
-t.test('more than one call can say is refused where it is said', async t => {
+t.test('an oversized call is rejected at the call site', async t => {
   const { master, scheduler, world } = await connected()
   const offer = offerOf('O1', 'S1', 1, 100)
   const request = { name: 't', task_id: { value: 't' }, command: {}, needs: { cpus: 0.1, mem: 1 } }
@@ -362,7 +362,7 @@ t.test('more than one call can say is refused where it is said', async t => {
   await world.stop()
 })
 
-t.test('what is asked for a role is asked for a role of its own', async t => {
+t.test("calls for a role must name one of the framework's roles", async t => {
   const { master, scheduler, world } = await connected()
   t.throws(() => scheduler.suppress(['nope']), {
     message: /'nope' is not a role of this framework/,
@@ -379,35 +379,32 @@ t.test('what is asked for a role is asked for a role of its own', async t => {
   await world.stop()
 })
 
-t.test(
-  'a lost master: told once, offers of the dead are not waited for, and back under the same id',
-  async t => {
-    const { master, scheduler, world, log } = await connected()
-    scheduler.suppress()
-    await world.advance(10)
-    t.equal(master.of('SUPPRESS').length, 1)
-    world.crash(MASTER)
-    await world.advance(120_000)
-    t.same(scheduler.heard, [['subscribed', 'F1'], ['disconnected']])
-    const complaints = log.messages('warn').filter(text => /trying again/.test(text))
-    t.ok(
-      complaints.length >= 2 && complaints.length <= 6,
-      `says so once in a while: ${complaints.length}`,
-    )
+t.test('a lost master is reported once, its offers are dropped, and the id is kept', async t => {
+  const { master, scheduler, world, log } = await connected()
+  scheduler.suppress()
+  await world.advance(10)
+  t.equal(master.of('SUPPRESS').length, 1)
+  world.crash(MASTER)
+  await world.advance(120_000)
+  t.same(scheduler.heard, [['subscribed', 'F1'], ['disconnected']])
+  const complaints = log.messages('warn').filter(text => /trying again/.test(text))
+  t.ok(
+    complaints.length >= 2 && complaints.length <= 6,
+    `says so once in a while: ${complaints.length}`,
+  )
 
-    const successor = new ScriptedMaster()
-    world.start(MASTER).spawn(successor, 'master')
-    await world.until(() => scheduler.isSubscribed, 'subscribed again', 16_000)
-    const [call] = successor.of('SUBSCRIBE')
-    t.same(call?.framework_id, { value: 'F1' })
-    t.same(call?.subscribe.framework_info.id, { value: 'F1' })
-    t.same(call?.subscribe.suppressed_roles, ['*'], 'still suppressed')
-    t.same(scheduler.heard.at(-1), ['subscribed', 'F1'])
-    await world.stop()
-  },
-)
+  const successor = new ScriptedMaster()
+  world.start(MASTER).spawn(successor, 'master')
+  await world.until(() => scheduler.isSubscribed, 'subscribed again', 16_000)
+  const [call] = successor.of('SUBSCRIBE')
+  t.same(call?.framework_id, { value: 'F1' })
+  t.same(call?.subscribe.framework_info.id, { value: 'F1' })
+  t.same(call?.subscribe.suppressed_roles, ['*'], 'still suppressed')
+  t.same(scheduler.heard.at(-1), ['subscribed', 'F1'])
+  await world.stop()
+})
 
-t.test('a master that is slow to answer is asked again, less and less often', async t => {
+t.test('subscription to a slow master is retried with backoff', async t => {
   const log = collectingLogger()
   const world = new World({ log })
   const master = new ScriptedMaster()
@@ -436,42 +433,39 @@ t.test('a master that is slow to answer is asked again, less and less often', as
   await world.stop()
 })
 
-t.test(
-  'launches while there is no master come back as lost, or dropped if the framework knows that word',
-  async t => {
-    for (const [capabilities, state] of [
-      [[], 'TASK_LOST'],
-      [[{ type: 'PARTITION_AWARE' }], 'TASK_DROPPED'],
-    ] as const) {
-      const framework = { name: 'x', user: 'u', capabilities: [...capabilities] }
-      const { master, scheduler, world } = await connected(new Recorder({ framework }))
-      world.crash(MASTER)
-      await world.advance(100)
-      scheduler.heard.length = 0
-      scheduler.launch(offerOf('O1', 'S1', 1, 1), [
-        { name: 't', task_id: { value: 't1' }, agent_id: { value: 'S1' } },
-      ])
-      const task_group = {
-        tasks: [{ name: 't', task_id: { value: 't2' }, agent_id: { value: 'S1' } }],
-      }
-      const executor = { executor_id: { value: 'e' } }
-      scheduler.accept(offerOf('O1', 'S1', 1, 1), [
-        { type: 'LAUNCH_GROUP', launch_group: { executor, task_group } },
-        { type: 'RESERVE', reserve: { resources: [] } },
-      ])
-      scheduler.kill({ value: 't1' })
-      await world.advance(10)
-      t.same(scheduler.heard, [
-        ['update', 't1', state],
-        ['update', 't2', state],
-      ])
-      t.equal(master.of('ACCEPT').length, 0)
-      await world.stop()
+t.test('launches without a master are lost, or dropped for partition-aware frameworks', async t => {
+  for (const [capabilities, state] of [
+    [[], 'TASK_LOST'],
+    [[{ type: 'PARTITION_AWARE' }], 'TASK_DROPPED'],
+  ] as const) {
+    const framework = { name: 'x', user: 'u', capabilities: [...capabilities] }
+    const { master, scheduler, world } = await connected(new Recorder({ framework }))
+    world.crash(MASTER)
+    await world.advance(100)
+    scheduler.heard.length = 0
+    scheduler.launch(offerOf('O1', 'S1', 1, 1), [
+      { name: 't', task_id: { value: 't1' }, agent_id: { value: 'S1' } },
+    ])
+    const task_group = {
+      tasks: [{ name: 't', task_id: { value: 't2' }, agent_id: { value: 'S1' } }],
     }
-  },
-)
+    const executor = { executor_id: { value: 'e' } }
+    scheduler.accept(offerOf('O1', 'S1', 1, 1), [
+      { type: 'LAUNCH_GROUP', launch_group: { executor, task_group } },
+      { type: 'RESERVE', reserve: { resources: [] } },
+    ])
+    scheduler.kill({ value: 't1' })
+    await world.advance(10)
+    t.same(scheduler.heard, [
+      ['update', 't1', state],
+      ['update', 't2', state],
+    ])
+    t.equal(master.of('ACCEPT').length, 0)
+    await world.stop()
+  }
+})
 
-t.test('a lost launch is asked about until it is known what became of it', async t => {
+t.test('a lost launch is reconciled until its outcome is known', async t => {
   const { master, scheduler, world } = await connected()
   scheduler.launch(offerOf('O1', 'S1', 1, 1), [
     { name: 't', task_id: { value: 't1' }, agent_id: { value: 'S1' } },
@@ -504,7 +498,7 @@ t.test('a lost launch is asked about until it is known what became of it', async
   await world.stop()
 })
 
-t.test('any status answers a launch, but not that nobody knows where to look', t => {
+t.test("any status settles a launch, unless the task's location is unknown", t => {
   const launch = { name: 't', task_id: { value: 't1' }, agent_id: { value: 'S1' } }
   const { agent_id: _, ...nowhere } = status('TASK_UNKNOWN')
   for (const [heard, left] of [
@@ -521,7 +515,7 @@ t.test('any status answers a launch, but not that nobody knows where to look', t
   t.end()
 })
 
-t.test('what schedulers and executors tell each other may be any bytes', t => {
+t.test('framework messages may contain any bytes', t => {
   t.equal(encodeData(new Uint8Array([0, 255])), 'AP8=')
   t.equal(encodeData('ÿ'), 'w78=')
   t.end()
@@ -734,7 +728,7 @@ t.test('an event without a list has an empty one, and a status may lack its agen
   await world.stop()
 })
 
-t.test('a scheduler that was never accepted ends at once, and has lost nothing', async t => {
+t.test('a scheduler that never subscribed stops immediately, without a disconnection', async t => {
   const world = new World({ log: collectingLogger() })
   const scheduler = new Recorder()
   world.start('nat-1:0').spawn(scheduler)

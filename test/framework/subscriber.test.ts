@@ -1,4 +1,4 @@
-// A subscription to a server that is silent, away, or replaced: when it is asked for again, and what the log says.
+// Subscribing to a server that is silent, down or replaced: retries and log messages.
 
 import t, { type Test } from 'tap'
 import { Actor } from '../../src/actors/actor.ts'
@@ -93,7 +93,7 @@ function scene(t: Test, ...living: string[]) {
 const pausesOf = ({ asked }: Client) =>
   asked.slice(1).map(({ atMs }, i) => Math.round(atMs - asked[i]!.atMs))
 
-t.test('a silent server is asked every half second, and then ever less often', async t => {
+t.test('a silent server is retried every 500 ms, then with backoff', async t => {
   for (const [limitMs, longestMs] of [
     [undefined, 15_000],
     [60_000, 15_000],
@@ -108,7 +108,7 @@ t.test('a silent server is asked every half second, and then ever less often', a
   }
 })
 
-t.test('the log tells of two seconds of silence, twice a minute, and of its end', async t => {
+t.test('logs two seconds of silence, repeats twice a minute, and logs the recovery', async t => {
   const { world, start, warnings } = scene(t, A)
   const client = await start(new Client(AT_A))
   await world.advance(1_850)
@@ -125,7 +125,7 @@ t.test('the log tells of two seconds of silence, twice a minute, and of its end'
   t.strictSame([warnings(), client.asked.length], [['connected'], length])
 })
 
-t.test('a connection is told only after a warning', async t => {
+t.test('a connection is logged only after a warning', async t => {
   const { world, start, warnings } = scene(t, A)
   const client = await start(new Client(AT_A))
   const again = async () => {
@@ -141,7 +141,7 @@ t.test('a connection is told only after a warning', async t => {
   t.strictSame(client.lost, [true, true, true])
 })
 
-t.test('a server that is away is told as such', async t => {
+t.test('an unreachable server is logged as such', async t => {
   const { start, warnings } = scene(t)
   const client = await start(new Client(AT_A))
   t.strictSame([warnings(), client.lost[0]], [['the server does not respond'], false])
@@ -175,7 +175,7 @@ t.test('a server that misses three heartbeats is lost in that moment', async t =
   t.strictSame([client.lost, warnings()], [[true], ['no heartbeat']])
 })
 
-t.test('nobody is asked until a master leads, and each new one is asked at once', async t => {
+t.test('subscribes only when a master leads, and immediately to each new leader', async t => {
   const { world, zk, zookeeper, start, elect } = scene(t, A, B)
   const client = await start(new Client().look(zookeeper))
   t.throws(() => client.server, /a server is known/)
@@ -211,7 +211,7 @@ t.test('an answer of a master that led before holds only until the leader answer
 })
 
 t.test(
-  'a master that calls itself otherwise than the user does keeps its subscription',
+  'a master that uses another name than the configured one keeps its subscription',
   async t => {
     const { world, runtimes, start } = scene(t, A, B)
     const client = await start(new Client().look([A]))

@@ -30,7 +30,7 @@ class Queueing extends Scheduler {
   }
 }
 
-t.test('launches in order what fits, and has offers come only while tasks wait', async t => {
+t.test('launches fitting tasks in order, and requests offers only while tasks wait', async t => {
   const world = new World({ log: collectingLogger() })
   const master = new ScriptedMaster()
   world.start(MASTER).spawn(master, 'master')

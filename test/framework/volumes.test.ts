@@ -81,7 +81,7 @@ t.test('a volume needs a role of its own, and room', async t => {
   t.equal(launchOnNewVolume(offer('db', ...plain), wide, data), undefined)
 })
 
-t.test('a principal stands in reservation and volume', async t => {
+t.test('reservations and volumes carry the principal', async t => {
   const made = launchOnNewVolume(offer('db', ...plain), request, { ...data, principal: 'ops' })
   t.match(made, [
     { reserve: { resources: [{ reservations: [{ principal: 'ops' }] }] } },
@@ -89,7 +89,7 @@ t.test('a principal stands in reservation and volume', async t => {
   ])
 })
 
-t.test('all is given back, but not what belongs to others', async t => {
+t.test('releases all own resources, and none of others', async t => {
   const first = offer('db', ...plain)
   const { resources } = after(first, launchOnNewVolume(first, request, data))
   const parent = scalar('cpus', 2, { reservations: [{ type: 'DYNAMIC', role: 'parent' }] })

@@ -1,4 +1,4 @@
-// A list that changes while people look at it shows the same as one that is made anew.
+// An incrementally updated list equals one that is rebuilt from scratch.
 
 import t from 'tap'
 import { runSteps } from '../../src/base/steps.ts'
@@ -33,7 +33,7 @@ const QUERIES = [
   'role=a',
 ].map(asked)
 
-t.test('whatever comes, changes and goes', async t => {
+t.test('matches a rebuilt list after any inserts, updates and removals', async t => {
   const change = fc.record({
     key: fc.nat(30),
     row: fc.option(fc.tuple(fc.constantFrom('a', 'b'), fc.nat(3)), { nil: undefined }),
@@ -102,7 +102,7 @@ t.test('a list says how many rows there are in each state, and when it has chang
   t.strictSame(stateless.counts, {})
 })
 
-t.test('rows that are equal in the order asked for are in that of their ids', async t => {
+t.test('ties are ordered by id', async t => {
   const list = new LiveList(KINDS.offers)
   for (const id of ['O10', 'O9', 'o1']) list.set(id, offer(id, 'a', 1))
   const again = { ...offer('O9', 'a', 1), framework_id: 'e' }
@@ -123,29 +123,26 @@ t.test('rows that stand first are counted without the others', async t => {
   t.equal(large('sort=-cpus&role=a'), 3)
 })
 
-t.test(
-  'the orders and searches that were asked for lately are kept, and others forgotten',
-  async t => {
-    const list = new LiveList(KINDS.offers)
-    for (let i = 0; i < 1000; i++) list.set(i, offer(`O${i}`, 'a', i))
-    /** Steps that a page takes: none if its order is kept. */
-    const steps = (query: string, nowMs: number): number => {
-      let count = 0
-      for (const _ of list.page(asked(query), nowMs)) count++
-      return count
-    }
-    t.ok(steps('sort=cpus', 1) > 0)
-    t.equal(steps('sort=cpus&offset=5&limit=7', 10), 0, 'another page of the same')
-    t.ok(steps('sort=mem', 5) > 0)
-    list.forget(10)
-    t.equal(steps('sort=cpus', 20), 0)
-    t.ok(steps('sort=mem', 20) > 0)
-    t.equal(steps('sort=cpus', 20), 0)
-    for (let i = 0; i < 31; i++) steps(`search=${i}`, 20)
-    t.equal(steps('sort=cpus', 20), 0, 'it was asked for after mem')
-    t.ok(steps('sort=mem', 20) > 0, '32 are kept')
-  },
-)
+t.test('only recent sort orders and searches are cached', async t => {
+  const list = new LiveList(KINDS.offers)
+  for (let i = 0; i < 1000; i++) list.set(i, offer(`O${i}`, 'a', i))
+  /** Steps that a page takes: none if its order is kept. */
+  const steps = (query: string, nowMs: number): number => {
+    let count = 0
+    for (const _ of list.page(asked(query), nowMs)) count++
+    return count
+  }
+  t.ok(steps('sort=cpus', 1) > 0)
+  t.equal(steps('sort=cpus&offset=5&limit=7', 10), 0, 'another page of the same')
+  t.ok(steps('sort=mem', 5) > 0)
+  list.forget(10)
+  t.equal(steps('sort=cpus', 20), 0)
+  t.ok(steps('sort=mem', 20) > 0)
+  t.equal(steps('sort=cpus', 20), 0)
+  for (let i = 0; i < 31; i++) steps(`search=${i}`, 20)
+  t.equal(steps('sort=cpus', 20), 0, 'it was asked for after mem')
+  t.ok(steps('sort=mem', 20) > 0, '32 are kept')
+})
 
 t.test('a longer search looks only at the rows that the shorter one found', async t => {
   const list = new LiveList(KINDS.offers)

@@ -1,4 +1,4 @@
-// The query of a list: its usual values, and queries that are refused.
+// List queries: defaults and validation.
 
 import t from 'tap'
 import { KINDS } from '../../src/lists/kinds.ts'
@@ -20,7 +20,7 @@ const USUAL = {
   limit: 100,
 }
 
-t.test('a parameter that is absent or empty has its usual value', async t => {
+t.test('an absent or empty parameter has its default', async t => {
   t.strictSame(asked(''), USUAL)
   t.strictSame(asked('search=&state=&sort=&offset=&limit=&role=&other=x'), USUAL)
   t.strictSame(asked('search=Web  2&role=A,B&state=failed,&sort=name&offset=7&limit=1000'), {

@@ -1,4 +1,4 @@
-// A candidate claims all positions of the log: its next step after a quorum has promised.
+// A candidate claims all log positions after a quorum has promised.
 
 import t from 'tap'
 import { pid } from '../../src/actors/pid.ts'
@@ -75,7 +75,7 @@ t.test('only a later membership than its own stops a candidate, and is taken ove
   }
 })
 
-t.test('a change that was accepted is completed, and all others are told', async t => {
+t.test('an accepted membership change is completed and broadcast', async t => {
   const { host, told } = made({ ...accept, changeAt: 6 }, 2)
   t.strictSame(await claim(host, 5, 0, never), { type: 'changed' })
   const news = ['chosen', { proposal: 0, from: 6, to: 6, membership: 2 }]
@@ -96,7 +96,7 @@ t.test(
   },
 )
 
-t.test('a change of members during the claim makes it worthless', async t => {
+t.test('a membership change invalidates a claim in progress', async t => {
   const { host } = made(accept)
   const changing = claim(host, 5, 0, () => {
     host.network.replace([a, b].map(at), changed(1))

@@ -23,7 +23,7 @@ t.test('a writer whose own replica ends is not told that another one writes', as
   t.notOk(isTold)
 })
 
-t.test('an election that is given up at once is told so', async t => {
+t.test('an immediately abandoned election is reported as such', async t => {
   const agents = await Agents.of(1)
   const leader = agents.leader(0)
   const electing = leader.elect()

@@ -1,4 +1,4 @@
-// What a storage asks of its disk, step by step; and whom its lock keeps out.
+// The disk operations of a storage, step by step, and its lock.
 
 import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -74,7 +74,7 @@ t.test(
   },
 )
 
-t.test('a last batch is sealed unless other replicas can tell all of it again', async t => {
+t.test('the last batch is sealed unless other replicas can restore all of it', async t => {
   const { open, done } = watched()
   const storage = await open()
   const membership = { at: 0, proposal: 1, version: 1, members: ['a:1'] }
@@ -119,7 +119,7 @@ t.test('a truncation removes whole segments, except so many bytes as are retaine
   ])
 })
 
-t.test('a storage is behind from the byte that its limit names', async t => {
+t.test('a storage reports backpressure at its byte limit', async t => {
   const storage = await watched().open({ backlogBytes: 403 })
   const append = (bytes: number): ReplicaRecord[] => [
     { ...write(0), value: { type: 'APPEND', bytes: new Uint8Array(bytes) } } as ReplicaRecord,

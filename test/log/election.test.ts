@@ -10,7 +10,7 @@ import { seeds } from '../seeds.ts'
 const LEASE_MS = 3_000
 
 t.test(
-  'a member grants to one at a time, and after a start to nobody for as long as that lasts',
+  'a member grants one lease at a time, and none for one lease period after startup',
   async t => {
     const grants = new Grants(1_000, 0)
     const ask = (candidate: string, nowMs: number, sure = false) =>
@@ -33,7 +33,7 @@ t.test(
   },
 )
 
-t.test('what the answers amount to', async t => {
+t.test('tallies the responses', async t => {
   const granted = { type: 'granted' } as const
   const fresh = { type: 'fresh', leftMs: 5 } as const
   const held = { type: 'held', leftMs: 7 } as const
@@ -100,7 +100,7 @@ class Members {
   }
 }
 
-t.test('alone it leads at once; three elect one, and all know whom', async t => {
+t.test('a single member leads immediately; three elect one leader known to all', async t => {
   const alone = new Members(1)
   alone.start(0)
   t.ok((await alone.leader()).tookMs < 100)
@@ -125,7 +125,7 @@ t.test('two of three have to wait, because the third may lead', async t => {
   t.equal(m.mostLeaders, 1)
 })
 
-t.test('one who never answers delays an election by no more than one who is not there', async t => {
+t.test('a silent member delays an election no more than an absent one', async t => {
   const m = new Members(3)
   m.start(0, 1, 2)
   m.world.network.partition([m.addresses[2]!], m.addresses.slice(0, 2))
@@ -133,7 +133,7 @@ t.test('one who never answers delays an election by no more than one who is not 
   t.ok(tookMs >= LEASE_MS && tookMs < LEASE_MS + 2_000, `${tookMs} ms`)
 })
 
-t.test('when its process is gone the next one leads at once', async t => {
+t.test("a successor leads immediately when the leader's process is gone", async t => {
   for (const seed of seeds(5, 20)) {
     const m = new Members(3, seed)
     m.start(0, 1, 2)
@@ -162,7 +162,7 @@ t.test('the first of the list that is left follows a leader that is gone', async
   }
 })
 
-t.test('a leader that is cut off knows before there is another', async t => {
+t.test('a partitioned leader steps down before another is elected', async t => {
   for (const seed of seeds(5, 20)) {
     const m = new Members(3, seed)
     m.start(0, 1, 2)
@@ -206,7 +206,7 @@ t.test('a leader may end after its lease has, though nobody else can lead', asyn
   t.ok(others.includes((await m.leader()).address))
 })
 
-t.test('strangers are granted nothing, and take nothing from anyone', async t => {
+t.test('non-members get no grants and revoke none', async t => {
   const m = new Members(1)
   m.start(0)
   await m.leader()
@@ -222,7 +222,7 @@ t.test('strangers are granted nothing, and take nothing from anyone', async t =>
   t.equal(m.leaders.length, 1)
 })
 
-t.test('two never lead at once, whatever happens; when all is well, one leads', async t => {
+t.test('there are never two leaders, and there is one when faults end', async t => {
   for (const seed of seeds(4, 15)) {
     const m = new Members(seed % 2 === 0 ? 3 : 5, seed)
     const all = [...m.addresses.keys()]

@@ -158,7 +158,7 @@ for (const [name, disk] of [
   ['file', () => undefined],
 ] as const) {
   t.test(
-    `${name}: what was persisted is there again, in order, with what was noted before`,
+    `${name}: persisted records are restored in order, with earlier unsynced notes`,
     async t => {
       const memory = disk()
       const directory = join(t.testdir(), 'replicated_log')
@@ -220,7 +220,7 @@ t.test('records that arrive while a sync is under way share the next', async t =
   await storage.close()
 })
 
-t.test('after a failed sync nothing is taken any more, and nothing is tried again', async t => {
+t.test('after a failed sync, writes are rejected and not retried', async t => {
   const failures = [
     { code: 'EIO', what: 'input/output error', hint: /dmesg/ },
     { code: 'ENOSPC', what: 'no space left on device', hint: /Free space/ },
@@ -287,7 +287,7 @@ t.test('a full disk has no room for reserved space, but takes what still fits', 
   await again.close()
 })
 
-t.test('the disk is behind while much waits for it, and not for ever', async t => {
+t.test('backpressure lasts only while many writes are queued', async t => {
   const directory = join(t.testdir(), 'log')
   const storage = await opened({ directory, backlogBytes: 1_000, files: unsyncedFiles })
   for (let p = 0; p < 3; p++) {
@@ -301,7 +301,7 @@ t.test('the disk is behind while much waits for it, and not for ever', async t =
 })
 
 t.test(
-  'segments roll, are given back below the truncation, and the log is read without them',
+  'segments roll over, are deleted below the truncation, and the log stays readable',
   async t => {
     for (const retainBytes of [0, 400, Infinity]) {
       const directory = join(t.testdir(), `log-${retainBytes}`)
@@ -345,7 +345,7 @@ t.test(
   },
 )
 
-t.test('a replica restarted from segments that rolled and went is the one before', async t => {
+t.test('a replica restores its state after segments rolled over and were deleted', async t => {
   const describe = (a: Acceptor) => ({
     metadata: a.metadata,
     begin: a.begin,
@@ -696,7 +696,7 @@ t.test(
   },
 )
 
-t.test('segments go one by one, the oldest first, each synced before the next', async t => {
+t.test('segments are deleted oldest first, with a sync after each', async t => {
   const directory = join(t.testdir(), 'log')
   const seen: string[][] = []
   const storage = await opened({
@@ -721,7 +721,7 @@ t.test('segments go one by one, the oldest first, each synced before the next', 
   )
 })
 
-t.test('closing waits for a truncation: afterwards nothing goes any more', async t => {
+t.test('closing waits for a truncation, and nothing is deleted afterwards', async t => {
   const directory = join(t.testdir(), 'log')
   const storage = await opened({ directory, segmentBytes: 150 })
   for (let p = 0; p < 40; p++) await storage.persist([chosenWrite(p, `value ${p}`)])
@@ -1039,7 +1039,7 @@ function scanOffsets(bytes: Buffer, sequence: number) {
 
 // Locks
 
-t.test('one process at a time writes, and others are told which', async t => {
+t.test('only one process may write, and the error names it', async t => {
   const directory = join(t.testdir(), 'log')
   const storage = await opened({ directory })
   await storage.persist([VOTING])
@@ -1063,7 +1063,7 @@ t.test('one process at a time writes, and others are told which', async t => {
   t.same(readdirSync(directory), segments(directory), 'no lock is left behind')
 })
 
-t.test('a lock of another host is left alone, because its process may live', async t => {
+t.test("another host's lock is kept, because its process may be alive", async t => {
   const directory = join(t.testdir(), 'log')
   await (await opened({ directory })).close()
   const [one, two] = [

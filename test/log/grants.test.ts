@@ -92,7 +92,7 @@ t.test('a member does not contend while it grants, and forgets a silent leader',
   t.strictSame([c.asked.length, events[1]], [1, undefined])
 })
 
-t.test('a candidate that fails gives its grants back, and waits ever longer', async t => {
+t.test('a failed candidate releases its grants and backs off', async t => {
   const { world, a } = started({ leaseMs: 60_000 })
   await world.advance(4_000)
   t.strictSame(a.released, a.asked)

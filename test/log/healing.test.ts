@@ -1,5 +1,5 @@
-// Bits flip in files that were whole. A replica that is alone stops, and says which file is damaged. With others it gets the
-// lost values from them, and does not vote as long as it may have forgotten a promise.
+// Bit flips in stored files. A single replica stops and names the corrupt file. A replica with
+// peers fetches the lost values, and does not vote while it may have lost a promise.
 
 import t from 'tap'
 import type { VirtualDisk } from '../../src/sim/virtual-disk.ts'
@@ -37,7 +37,7 @@ async function read(e: Ensemble<Files>, member: Member<Files>, end: number): Pro
   }
 }
 
-t.test('a bit flips in any file of a replica that is down: it has all again', async t => {
+t.test('a replica recovers from a bit flip in any file while it was down', async t => {
   const tried = seeds(12, 60)
   let putAside = 0
   let healed = 0
@@ -83,7 +83,7 @@ t.test('a bit flips while the replicas run: readers get what was written', async
   }
 })
 
-t.test('alone: it stops, and names the file and what to do', async t => {
+t.test('a single replica stops, and names the file and the remedy', async t => {
   const tried = seeds(10, 30)
   let [refused, ended] = [0, 0]
   for (const seed of tried) {
@@ -117,7 +117,7 @@ t.test('alone: it stops, and names the file and what to do', async t => {
   t.ok(refused >= some && ended > 3 * some && refused + ended > 6 * some, counts)
 })
 
-t.test('a damaged value that the others do not have either ends nobody', async t => {
+t.test('a corrupt value that peers also lack stops no replica', async t => {
   for (const seed of seeds(4, 12)) {
     const e = ensemble(3, seed)
     await e.start()
@@ -147,7 +147,7 @@ t.test('a damaged value that the others do not have either ends nobody', async t
   }
 })
 
-t.test('a vote that cannot be read: who is alone keeps all else, and others recover', async t => {
+t.test('after an unreadable vote, a single replica keeps the rest and others recover', async t => {
   for (const size of [1, 3]) {
     const e = new Ensemble(size, { disk: () => new WatchedDisk() })
     await e.start()

@@ -63,7 +63,7 @@ t.test('faults in the records of the batch itself are reported', t => {
   t.end()
 })
 
-t.test('what was truncated may be written anew, and nothing else', t => {
+t.test('only truncated positions may be rewritten', t => {
   const check = begun()
   t.same(check.add([{ type: 'truncated', begin: 2 }]), [])
   t.same(check.add([vote(1, 5, 'x')]), [])
@@ -71,7 +71,7 @@ t.test('what was truncated may be written anew, and nothing else', t => {
   t.end()
 })
 
-t.test('what was learned stays, and who does not vote promises nothing', t => {
+t.test('learned values are immutable, and a non-voter makes no promises', t => {
   const check = begun()
   t.same(check.add([vote(1, 6, 'a', true), vote(1, 7, 'a', true)]), [])
   t.match(check.add([vote(1, 7, 'x', true)]), [/another value is learned at position 1/])

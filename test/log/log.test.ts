@@ -70,7 +70,7 @@ declare namespace Tap {
 
 // A log with one member
 
-t.test('alone: an empty disk becomes a log in a few syncs, and each append costs one', async t => {
+t.test('single replica: initialization takes a few syncs, and each append one', async t => {
   const e = new Ensemble(1)
   await e.start()
   const writer = e.writer(0)
@@ -98,7 +98,7 @@ t.test('alone: an empty disk becomes a log in a few syncs, and each append costs
   )
 })
 
-t.test('alone: appends under way at once keep their order and share syncs', async t => {
+t.test('single replica: concurrent appends keep their order and share syncs', async t => {
   const e = new Ensemble(1)
   await e.start()
   const writer = await e.elect(0)
@@ -118,27 +118,30 @@ t.test('alone: appends under way at once keep their order and share syncs', asyn
   await finish(e, t)
 })
 
-t.test('alone: a restart finds what was appended, whatever became of the last write', async t => {
-  for (const fate of ['lost', 'torn', 'kept'] as const) {
-    const e = new Ensemble(1)
-    await e.start()
-    const writer = await e.elect(0)
-    await e.append(writer, 'a', 'b')
-    void writer.append(bytes('c')).catch(() => {})
-    await e.world.settle()
-    e.crash(0, fate)
-    await e.start()
-    t.equal(e.members[0]!.log!.warnings.length, fate === 'torn' ? 1 : 0)
-    const again = e.writer(0)
-    const last = await e.run(again.start())
-    const rest = fate === 'kept' ? ['3 c'] : []
-    t.equal(last, fate === 'kept' ? 3 : 2)
-    t.same(await e.read(0), ['1 a', '2 b', ...rest], fate)
-    await e.append(again, 'd')
-    t.equal((await e.read(0)).at(-1), `${last! + 1} d`)
-    await finish(e, t)
-  }
-})
+t.test(
+  'single replica: appends survive a restart, whatever happened to the last write',
+  async t => {
+    for (const fate of ['lost', 'torn', 'kept'] as const) {
+      const e = new Ensemble(1)
+      await e.start()
+      const writer = await e.elect(0)
+      await e.append(writer, 'a', 'b')
+      void writer.append(bytes('c')).catch(() => {})
+      await e.world.settle()
+      e.crash(0, fate)
+      await e.start()
+      t.equal(e.members[0]!.log!.warnings.length, fate === 'torn' ? 1 : 0)
+      const again = e.writer(0)
+      const last = await e.run(again.start())
+      const rest = fate === 'kept' ? ['3 c'] : []
+      t.equal(last, fate === 'kept' ? 3 : 2)
+      t.same(await e.read(0), ['1 a', '2 b', ...rest], fate)
+      await e.append(again, 'd')
+      t.equal((await e.read(0)).at(-1), `${last! + 1} d`)
+      await finish(e, t)
+    }
+  },
+)
 
 t.test('truncated positions are gone, for readers and after a restart', async t => {
   const e = new Ensemble(1)
@@ -209,7 +212,7 @@ t.test('an election beyond the highest proposal fails, and says why', async t =>
   t.match(errors[0]?.fields['error'], { code: 'data_damaged', message: /cannot elect a writer/ })
 })
 
-t.test('alone: nobody but its own log speaks to the replica', async t => {
+t.test('single replica: only its own log may send to it', async t => {
   const e = new Ensemble(1, { replicas: [] })
   await e.start()
   const writer = await e.elect(0)
@@ -231,7 +234,7 @@ t.test('alone: nobody but its own log speaks to the replica', async t => {
   await finish(e, t)
 })
 
-t.test('strangers are ignored, with a warning now and then', async t => {
+t.test('non-members are ignored with a rate-limited warning', async t => {
   const e = new Ensemble(3)
   await e.start()
   await e.voting()
@@ -498,7 +501,7 @@ t.test('what is chosen after a gap is kept, and the gap is filled', async t => {
   await finish(e, t)
 })
 
-t.test('many appends at once travel together', async t => {
+t.test('concurrent appends are batched', async t => {
   const e = new Ensemble(3)
   await e.start()
   await e.voting()
@@ -701,7 +704,7 @@ t.test('a lost request or answer costs time only', async t => {
   await finish(e, t)
 })
 
-t.test('rivals that want to be elected at once all get their turn', async t => {
+t.test('competing candidates are all elected in turn', async t => {
   for (const seed of seeds(4, 10)) {
     const e = new Ensemble(3, { seed })
     await e.start()

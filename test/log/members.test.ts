@@ -233,7 +233,7 @@ t.test('a change that cannot be made is refused, with a reason', async t => {
   t.same(await e.texts(one), ['a', 'b'])
 })
 
-t.test('nobody is told that members have changed, or not, if that is not known', async t => {
+t.test('a membership change with an unknown outcome is reported as unknown', async t => {
   const e = new Growing(8)
   await e.start()
   const [one, two] = e.members as [Process, Process]
@@ -358,7 +358,7 @@ t.test('two members start a log, and so do four', async t => {
   }
 })
 
-t.test('of two changes at once one is refused', async t => {
+t.test('one of two concurrent changes is rejected', async t => {
   const e = new Growing(5)
   await e.start()
   const [one, two, three] = e.members as [Process, Process, Process]
@@ -378,7 +378,7 @@ t.test('of two changes at once one is refused', async t => {
   t.same(one.known!.addresses, [address(1)])
 })
 
-t.test('a truncation tells who votes behind it, also those who missed the changes', async t => {
+t.test('a truncation carries the membership, also to replicas that missed changes', async t => {
   const e = new Growing(7)
   await e.start()
   const [one, two] = e.members as [Process, Process]

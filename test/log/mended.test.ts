@@ -1,4 +1,4 @@
-// A replica that lost its disk is started empty, and votes again. The process that leads notices nothing.
+// A replica that lost its disk restarts empty and votes again, without disturbing the leader.
 
 import t from 'tap'
 import type { Writer } from '../../src/log/log.ts'
@@ -35,7 +35,7 @@ const change = async (e: Ensemble, what: { add: string } | { remove: string }) =
   }
 }
 
-t.test('the leader writes on after each follower was mended', async t => {
+t.test('the leader keeps writing after each follower was rebuilt', async t => {
   const { e, writer } = await led()
   for (const [i, which] of [1, 2, 1].entries()) {
     await mend(e, which)
@@ -49,7 +49,7 @@ t.test('the leader writes on after each follower was mended', async t => {
   t.equal(again.length, 3, 'once after each')
 })
 
-t.test('what is appended while it takes its place again comes behind', async t => {
+t.test("appends during the coordinator's reclaim are ordered after it", async t => {
   const { e, writer } = await led()
   await mend(e, 1)
   const texts = Array.from({ length: 40 }, (_, i) => `b${i}`)
@@ -86,7 +86,7 @@ t.test('the first change after that may be one of the members', async t => {
   t.strictSame(await e.texts(0), ['a', 'b'])
 })
 
-t.test('nobody takes a place that a rival has filled with nothing', async t => {
+t.test('a position that a rival filled with a no-op is not reclaimed', async t => {
   const { e, writer } = await led()
   let isFirst = true
   const lost = e.world.network.drop(({ message }) => isFirst && message === 'log.replica/write')
@@ -104,7 +104,7 @@ t.test('nobody takes a place that a rival has filled with nothing', async t => {
   t.strictSame(await e.texts(1), ['a', 'b'])
 })
 
-t.test('nobody takes a place that a rival has used', async t => {
+t.test('a position that a rival used is not reclaimed', async t => {
   const { e, lease, writer } = await led()
   const rival = await e.elect(1)
   t.not((await e.append(rival, 'of the rival'))[0], undefined)
@@ -141,7 +141,7 @@ async function stoppedAndLate(nth: number): Promise<{ written: unknown; reads: n
   return { written, reads }
 }
 
-t.test('the place is taken as long as the lease is held, to the last moment', async t => {
+t.test('reclaiming continues until the lease expires', async t => {
   const { written, reads } = await stoppedAndLate(Infinity)
   t.equal(written, 1)
   t.ok(reads > 0)

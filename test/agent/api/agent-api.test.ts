@@ -1,4 +1,4 @@
-// The agent's v1 API in a simulated world: what it refuses, and what it makes of programs in containers.
+// The agent's v1 API in simulation: request validation, sessions and nested containers.
 
 import t from 'tap'
 import { MAX_NESTED_PER_CONTAINER } from '../../../src/agent/api/api-launches.ts'
@@ -18,7 +18,7 @@ const STREAM = {
   'message-content-type': 'application/json',
 }
 
-t.test('what is no call', async t => {
+t.test('rejects malformed calls', async t => {
   const { s } = await apiScene()
   t.equal((await s.get('/api/v1')).status, 405)
   const refusals: [string | object, Record<string, string>, number, RegExp][] = [
@@ -59,7 +59,7 @@ interface Known {
   readonly get_containers: { readonly containers: readonly { readonly container_id: object }[] }
 }
 
-t.test('what is known without a container', async t => {
+t.test('serves calls that need no container', async t => {
   const { s, parent } = await apiScene()
   const ask = async (type: string, more: object = {}) =>
     JSON.parse((await post(s, { type, ...more })).text) as Known
@@ -88,66 +88,72 @@ t.test('what is known without a container', async t => {
   t.equal(answer.status, 200, 'it can be entered')
 })
 
-t.test('a session: what it says, how it ended, and that it ends with its reader', async t => {
-  const { s, joins, id } = await apiScene()
-  joins.says = [
-    { stream: 'STDOUT', data: bytes('out') },
-    { stream: 'STDERR', data: bytes('err') },
-  ]
-  const launched = await post(
-    s,
-    session(id('one'), {
-      command: { shell: false, value: 'prog', arguments: ['prog', 'a'] },
-      container: { type: 'MESOS', tty_info: { window_size: { rows: 5, columns: 6 } } },
-    }),
-    { ...JSON_TYPE, accept: 'application/recordio' },
-  )
-  t.match(launched.headers, { 'content-type': 'application/recordio' })
-  t.match(joins.specs[0], {
-    argv: ['prog', 'a'],
-    terminal: { rows: 5, columns: 6 },
-    env: { MESOS_EXECUTOR_ID: 't1' },
-  })
-  const record = (type: string, data: string) =>
-    new TextDecoder().decode(
-      encodeRecord(JSON.stringify({ type: 'DATA', data: { type, data: btoa(data) } })),
+t.test(
+  'a session streams its output and exit status, and ends when its client disconnects',
+  async t => {
+    const { s, joins, id } = await apiScene()
+    joins.says = [
+      { stream: 'STDOUT', data: bytes('out') },
+      { stream: 'STDERR', data: bytes('err') },
+    ]
+    const launched = await post(
+      s,
+      session(id('one'), {
+        command: { shell: false, value: 'prog', arguments: ['prog', 'a'] },
+        container: { type: 'MESOS', tty_info: { window_size: { rows: 5, columns: 6 } } },
+      }),
+      { ...JSON_TYPE, accept: 'application/recordio' },
     )
-  const wait = { type: 'WAIT_NESTED_CONTAINER', wait_nested_container: { container_id: id('one') } }
-  const waiting = await post(s, wait)
-  joins.ended.resolve(768)
-  t.equal(await read(s, launched), record('STDOUT', 'out') + record('STDERR', 'err'))
-  const { wait_nested_container: end } = JSON.parse(await read(s, waiting))
-  t.strictSame(end, { exit_status: 768 })
-  t.strictSame(
-    JSON.parse(await read(s, await post(s, wait))),
-    JSON.parse(JSON.stringify({ type: 'WAIT_NESTED_CONTAINER', wait_nested_container: end })),
-    'also later',
-  )
-  t.match((await post(s, session(id('one')))).text, /is known already/)
-  const remove = { type: 'REMOVE_CONTAINER', remove_container: { container_id: id('one') } }
-  t.equal((await post(s, remove)).status, 200)
-  t.equal((await post(s, wait)).status, 404)
+    t.match(launched.headers, { 'content-type': 'application/recordio' })
+    t.match(joins.specs[0], {
+      argv: ['prog', 'a'],
+      terminal: { rows: 5, columns: 6 },
+      env: { MESOS_EXECUTOR_ID: 't1' },
+    })
+    const record = (type: string, data: string) =>
+      new TextDecoder().decode(
+        encodeRecord(JSON.stringify({ type: 'DATA', data: { type, data: btoa(data) } })),
+      )
+    const wait = {
+      type: 'WAIT_NESTED_CONTAINER',
+      wait_nested_container: { container_id: id('one') },
+    }
+    const waiting = await post(s, wait)
+    joins.ended.resolve(768)
+    t.equal(await read(s, launched), record('STDOUT', 'out') + record('STDERR', 'err'))
+    const { wait_nested_container: end } = JSON.parse(await read(s, waiting))
+    t.strictSame(end, { exit_status: 768 })
+    t.strictSame(
+      JSON.parse(await read(s, await post(s, wait))),
+      JSON.parse(JSON.stringify({ type: 'WAIT_NESTED_CONTAINER', wait_nested_container: end })),
+      'also later',
+    )
+    t.match((await post(s, session(id('one')))).text, /is known already/)
+    const remove = { type: 'REMOVE_CONTAINER', remove_container: { container_id: id('one') } }
+    t.equal((await post(s, remove)).status, 200)
+    t.equal((await post(s, wait)).status, 404)
 
-  joins.ended = deferred()
-  joins.says = []
-  joins.hangs = true
-  joins.killed.length = 0
-  const left = await post(s, session(id('two')))
-  t.match(left.headers, { 'content-type': 'application/json' }, 'as Mesos does without an Accept')
-  const iterator = left.stream![Symbol.asyncIterator]()
-  const beat = iterator.next()
-  await s.world.advance(30_000)
-  t.match(new TextDecoder().decode((await beat).value as Uint8Array), 'HEARTBEAT')
-  const removed = await post(s, {
-    type: 'REMOVE_CONTAINER',
-    remove_container: { container_id: id('two') },
-  })
-  t.equal(removed.status, 500, 'it runs')
-  void iterator.return!()
-  t.strictSame(joins.killed, ['SIGKILL'])
-})
+    joins.ended = deferred()
+    joins.says = []
+    joins.hangs = true
+    joins.killed.length = 0
+    const left = await post(s, session(id('two')))
+    t.match(left.headers, { 'content-type': 'application/json' }, 'as Mesos does without an Accept')
+    const iterator = left.stream![Symbol.asyncIterator]()
+    const beat = iterator.next()
+    await s.world.advance(30_000)
+    t.match(new TextDecoder().decode((await beat).value as Uint8Array), 'HEARTBEAT')
+    const removed = await post(s, {
+      type: 'REMOVE_CONTAINER',
+      remove_container: { container_id: id('two') },
+    })
+    t.equal(removed.status, 500, 'it runs')
+    void iterator.return!()
+    t.strictSame(joins.killed, ['SIGKILL'])
+  },
+)
 
-t.test('others look on at a session', async t => {
+t.test("other clients can attach to a session's output", async t => {
   const { s, joins, id } = await apiScene()
   joins.says = [{ stream: 'STDOUT', data: bytes('out') }]
   joins.hangs = true
@@ -185,7 +191,7 @@ t.test('a nested container, and signals', async t => {
   t.match((await post(s, task)).text, /is ended by its scheduler/)
 })
 
-t.test('who waits for a task, and goes away, leaves nothing behind', async t => {
+t.test('a client that disconnects while waiting for a task leaks nothing', async t => {
   const { s, parent } = await apiScene()
   const wait = { type: 'WAIT_CONTAINER', wait_container: { container_id: parent } }
   const iterator = (await post(s, wait)).stream![Symbol.asyncIterator]()
@@ -197,7 +203,7 @@ t.test('who waits for a task, and goes away, leaves nothing behind', async t => 
   t.ok(isOver, 'nobody looks any more whether it has ended')
 })
 
-t.test('output that nobody has begun to read is let go, too', async t => {
+t.test('output that was never read is released too', async t => {
   const { s } = await apiScene()
   let isOpen = true
   const output = (async function* (): AsyncGenerator<Output> {
@@ -213,7 +219,7 @@ t.test('output that nobody has begun to read is let go, too', async t => {
   t.notOk(isOpen)
 })
 
-t.test('what a command prints is not kept', async t => {
+t.test('command output is not retained', async t => {
   let asked = 0
   class Left extends Promise<void> {
     // oxlint-disable-next-line unicorn/no-thenable
@@ -229,7 +235,7 @@ t.test('what a command prints is not kept', async t => {
   t.ok(asked < 10, `a promise that lasts was raced with ${asked} times`)
 })
 
-t.test('there is an end to how many are in one container', async t => {
+t.test('the number of containers nested in one container is limited', async t => {
   const { s, joins, id } = await apiScene()
   joins.hangs = true
   for (let i = 0; i < MAX_NESTED_PER_CONTAINER; i++) {
@@ -238,7 +244,7 @@ t.test('there is an end to how many are in one container', async t => {
   t.match((await post(s, session(id('more')))).text, /too many such programs already: 64/)
 })
 
-t.test('what cannot be launched', async t => {
+t.test('reports launches that fail', async t => {
   const { s, id, parent } = await apiScene()
   const refusals: [object, number, RegExp][] = [
     [session({ value: 'x' }), 400, /container_id.parent' to be present/],
@@ -327,7 +333,7 @@ t.test('input comes in records', async t => {
   t.match((await post(s, '', untyped, endless)).text, /'Message-Content-Type' to be set/)
 })
 
-t.test('what a task says from now on', async t => {
+t.test('streams the new output of a task', async t => {
   const { s, parent } = await apiScene()
   const { cwd } = s.processes.launched[0]!.spec
   s.files.append(`${cwd}/stdout`, 'before\n')
@@ -366,7 +372,7 @@ t.test('unused images are removed', async t => {
   t.match(await prune(image, image), { status: 400, text: 'no image' })
 })
 
-t.test('records', async t => {
+t.test('encodes and decodes RecordIO', async t => {
   const decoder = new RecordDecoder(10)
   const take = (text: string) => decoder.take(bytes(text)).map(one => new TextDecoder().decode(one))
   t.strictSame(take('3\nabc5\nde'), ['abc'])
@@ -380,7 +386,7 @@ t.test('records', async t => {
   t.throws(() => new RecordDecoder(10).take(bytes('1'.repeat(20))), /does not begin/)
 })
 
-t.test('a record in as many pieces as it has bytes is not put together anew with each', async t => {
+t.test('a record that arrives byte by byte is not reassembled for each byte', async t => {
   const length = 20_000
   const record = encodeRecord('x'.repeat(length))
   const decoder = new RecordDecoder(length)
@@ -404,7 +410,7 @@ t.test('a record in as many pieces as it has bytes is not put together anew with
   t.ok(copied < 4 * record.length, `copied ${copied} bytes`)
 })
 
-t.test('Ctrl-p Ctrl-q, in whatever pieces', async t => {
+t.test('detects Ctrl-p Ctrl-q across chunks', async t => {
   const detach = new Detach()
   t.strictSame([...detach.take(Uint8Array.of(1, 0x10))], [1])
   t.strictSame([...detach.take(Uint8Array.of(2))], [0x10, 2], 'it was no part of it')
@@ -414,7 +420,7 @@ t.test('Ctrl-p Ctrl-q, in whatever pieces', async t => {
   t.ok(detach.isDone)
 })
 
-t.test('input is only taken as a stream, and nothing else is', async t => {
+t.test('only ATTACH_CONTAINER_INPUT is streamed, and it must be', async t => {
   const { s, id } = await apiScene()
   const input = { type: 'CONTAINER_ID', container_id: id('a') }
   t.match(await post(s, { type: 'ATTACH_CONTAINER_INPUT', attach_container_input: input }), {

@@ -1,4 +1,5 @@
-// Guests: the programs and containers that calls of the agent's API start. Their names, ends and limits.
+// Nested containers and exec sessions launched through the agent's API: names, exit statuses and
+// limits.
 
 import t from 'tap'
 import {
@@ -47,7 +48,7 @@ function place() {
   return { guests, told, own, guest }
 }
 
-t.test('a guest is known from its start, and its end is remembered', async t => {
+t.test('a launch is tracked from its start, and its exit status is retained', async t => {
   const { guests, told, own, guest } = place()
   const one = guest({ own: own('one') })
   t.notOk(guests.has('a'))
@@ -79,7 +80,7 @@ t.test('a guest is known from its start, and its end is remembered', async t => 
   t.strictSame(told, [])
 })
 
-t.test('a guest is forgotten with those inside of it, and no others', async t => {
+t.test('removing a container removes only the containers nested in it', async t => {
   const { guests, told, own, guest } = place()
   for (const name of ['a', 'a.b', 'ab', 'c.a']) {
     const one = guest({ own: own(name) })
@@ -98,7 +99,7 @@ t.test('a guest is forgotten with those inside of it, and no others', async t =>
   t.equal(told.at(-1), 'forgotten ab')
 })
 
-t.test('a kill reaches a guest that is still being started', async t => {
+t.test('a kill reaches a container that is still starting', async t => {
   const { guests, told, own, guest } = place()
   const [program, container, late] = [guest(), guest({ own: own('own') }), guest()]
   const all = [program, container, late].map((one, i) => guests.start(`${i}`, one.arrival))
@@ -124,7 +125,7 @@ t.test('a name is free again after a launch that failed', async t => {
   t.strictSame(told, ['forgotten one with its files'])
 })
 
-t.test('why a guest ended', async t => {
+t.test('reports why a container terminated', async t => {
   const { guests, guest } = place()
   const resources = [{ name: 'mem', type: 'SCALAR' as const, scalar: { value: 5 } }]
   const reason = 'REASON_CONTAINER_LIMITATION_MEMORY' as const
@@ -156,7 +157,7 @@ t.test('why a guest ended', async t => {
   ])
 })
 
-t.test('the number of guests has a limit, in one container and in all', async t => {
+t.test('launches are limited per container and per agent', async t => {
   const { guests, told, own, guest } = place()
   let count = 0
   const start = async (host: string | undefined, more: object = {}) => {

@@ -5,7 +5,7 @@ import { completedTasks } from '../../../src/agent/api/completed-tasks.ts'
 import { encode } from '../../../src/actors/wire/codec.ts'
 import { AWARE } from '../world.ts'
 
-t.test('tasks that have ended come in parts of 64 KB, the latest first', t => {
+t.test('returns completed tasks in pages of 64 KB, newest first', t => {
   const task = (name: string, timestamp?: number) => ({
     name,
     framework_id: { value: 'F' },

@@ -113,7 +113,7 @@ t.test('WAIT_CONTAINER is answered when the task has ended', async t => {
   t.equal((await post(s, named('WAIT_CONTAINER', parent))).status, 404)
 })
 
-t.test('a terminal has the usual size unless its client says otherwise', async t => {
+t.test('a terminal has the default size unless its client sets one', async t => {
   const { s, joins, id } = await apiScene()
   joins.hangs = true
   const open = (value: string, container?: object) =>
@@ -254,7 +254,7 @@ t.test('the executor of a task group is no container, but its tasks are', async 
   t.strictSame(JSON.parse(await ended), { type: 'WAIT_CONTAINER', wait_container: {} })
 })
 
-t.test('a call that fails ends nothing else', async t => {
+t.test('a failed call affects nothing else', async t => {
   const pruneImages = () => Promise.reject(new Error('a bug'))
   const { s, id } = await apiScene({ pruneImages })
   t.strictSame(answered(await post(s, { type: 'PRUNE_IMAGES' })), [

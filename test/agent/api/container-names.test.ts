@@ -16,7 +16,7 @@ import { AWARE, command } from '../world.ts'
 const named = (first: string, ...below: readonly string[]): ContainerID =>
   below.reduce<ContainerID>((parent, value) => ({ value, parent }), { value: first })
 
-t.test('a name as one text, and back', t => {
+t.test('formats and parses container names', t => {
   for (const ids of ['a', 'a-1.B_2', 'a.b.c']) {
     const [first = '', ...below] = ids.split('.')
     const id = named(first, ...below)
@@ -30,7 +30,7 @@ t.test('a name as one text, and back', t => {
   t.end()
 })
 
-t.test('names that no container can have', t => {
+t.test('rejects invalid container names', t => {
   const most = 'x'.repeat(242)
   t.equal(validateContainerId(named(most)), undefined)
   t.equal(qualifiedId(named(most)), most)
@@ -50,7 +50,7 @@ t.test('names that no container can have', t => {
   t.end()
 })
 
-t.test('the containers of executors and tasks by their names', t => {
+t.test('resolves names to executor and task containers', t => {
   const { state, add } = books()
   const one = state.addFramework('F1', AWARE)
   const info = { type: 'MESOS' as const, hostname: 'its' }

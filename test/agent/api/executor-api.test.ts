@@ -1,5 +1,5 @@
-// Executors of any language, which speak the executor API over HTTP. They go the same ways through the agent as those of
-// executors.test.ts, which connect as actors.
+// Executors that use the HTTP executor API. They follow the same code paths as the actor executors
+// in custom-executors.test.ts.
 
 import t from 'tap'
 import { executorApiErrors, validateSocketPath } from '../../../src/agent/executors/flags.ts'
@@ -105,7 +105,7 @@ t.test('calls that the agent refuses', async t => {
   await refused(400, update({ uuid: uuid(), executor_id: { value: 'z' } }), /does not match/)
 })
 
-t.test('an executor that comes back without the task that it was given is sent away', async t => {
+t.test('an executor that resubscribes without its task is shut down', async t => {
   const s = await play(['a'])
   await s.executor.subscribe()
   const second = new HttpExecutor(s)
@@ -116,7 +116,7 @@ t.test('an executor that comes back without the task that it was given is sent a
   t.notOk(s.executor.isOpen, 'the first connection is closed')
 })
 
-t.test('an executor whose connection breaks hears afterwards what it has missed', async t => {
+t.test('an executor receives missed events after it reconnects', async t => {
   const s = await play(['a'])
   await s.executor.subscribe()
   await s.executor.update('a', 'TASK_RUNNING')
@@ -135,7 +135,7 @@ t.test('an executor whose connection breaks hears afterwards what it has missed'
   t.equal(s.processes.alive, 0)
 })
 
-t.test('an executor goes on with the next agent, and brings what that one has missed', async t => {
+t.test('an executor resubscribes to a restarted agent and resends missed updates', async t => {
   const s = await play(['a', 'b'], { framework: { checkpoint: true } })
   const { env } = s.processes.launched[0]!.spec
   t.match(env, { MESOS_CHECKPOINT: '1', MESOS_RECOVERY_TIMEOUT: '15mins' })
@@ -157,7 +157,7 @@ t.test('an executor goes on with the next agent, and brings what that one has mi
   t.equal(s.processes.alive, 1)
 })
 
-t.test('the last word of an executor counts, even if it does not wait for the answer', async t => {
+t.test("an executor's final update counts even if it does not await the response", async t => {
   const s = await play(['a', 'b'])
   await s.executor.subscribe()
   s.executor.hangUp()
@@ -169,7 +169,7 @@ t.test('the last word of an executor counts, even if it does not wait for the an
   t.match(s.master.last('b'), { reason: 'REASON_EXECUTOR_TERMINATED' })
 })
 
-t.test('an executor is asked to end, and has its grace period for that', async t => {
+t.test('an executor gets its grace period to shut down', async t => {
   const s = await play(['a'])
   await s.executor.subscribe()
   s.master.say.tell('shutdown_executor', {
@@ -192,7 +192,7 @@ for (const [kind, executorTokens] of [
   ['the secret of the cluster', clusterTokens(SECRETS, () => [])],
   ['a key', webTokens(KEY, true, () => [])],
 ] as const) {
-  t.test(`an executor proves who it is by a token, made of ${kind}`, async t => {
+  t.test(`an executor authenticates with a token derived from ${kind}`, async t => {
     const s = await play(['a'], { options: { executorTokens } })
     const { containerId, env } = s.processes.launched[0]!.spec
     const token = env['MESOS_EXECUTOR_AUTHENTICATION_TOKEN']!
@@ -211,7 +211,7 @@ for (const [kind, executorTokens] of [
   })
 }
 
-t.test('flags for executors over HTTP that do not go together are named', t => {
+t.test('reports conflicting HTTP executor flags', t => {
   const given = {
     authenticate_http_executors: false,
     jwt_secret_key: undefined,
@@ -292,7 +292,7 @@ t.test('the token of a key is a JSON Web Token with the claims of Mesos', async 
   t.notOk(tokens.areNeeded)
 })
 
-t.test('an executor that has subscribed anew does not miss its first connection', async t => {
+t.test('closing the old connection does not affect a resubscribed executor', async t => {
   const s = await play(['a'])
   await s.executor.subscribe()
   await s.executor.update('a', 'TASK_RUNNING')
@@ -307,7 +307,7 @@ t.test('an executor that has subscribed anew does not miss its first connection'
   t.strictSame(second.seen, ['SUBSCRIBED', 'KILL'])
 })
 
-t.test('an executor without a valid token is told how to prove who it is', async t => {
+t.test('an executor without a valid token gets an authentication challenge', async t => {
   const executorTokens = webTokens(KEY, true, () => [])
   const s = await play(['a'], { options: { executorTokens } })
   const challenge = async (headers: object) => {
@@ -321,7 +321,7 @@ t.test('an executor without a valid token is told how to prove who it is', async
   t.strictSame(await challenge(wrong), [401, `${realm}, error="invalid_token"`])
 })
 
-t.test('executors that subscribe before their start is known wait for it', async t => {
+t.test('an executor that subscribes before its launch completes waits for it', async t => {
   const s = await scene({ program: () => ({}) })
   const known = deferred()
   const launch = s.processes.launch.bind(s.processes)
@@ -340,7 +340,7 @@ t.test('executors that subscribe before their start is known wait for it', async
   t.match(await Promise.all(answers), [{ status: 200 }, { status: 200 }])
 })
 
-t.test('an executor of an agent with another id is sent away', async t => {
+t.test('an executor that subscribes with another agent id is shut down', async t => {
   const s = await scene({ program: () => ({}) })
   s.master.run(AWARE, custom('a'))
   await s.world.until(() => s.processes.launched.length === 1, 'the executor is started')

@@ -130,7 +130,7 @@ for (const kind of ['memory', 'disk'] as const) {
   })
 }
 
-t.test('a link that comes into the way of a file is not followed', async t => {
+t.test("a symlink in a file's path is not followed", async t => {
   const top = t.testdir({ box: { file: 'own' }, secrets: { file: 'secret' } })
   const files = new SystemFiles()
   t.equal(Buffer.from(await files.read(`${top}/box/file`, 0, 9)).toString(), 'own')
@@ -142,7 +142,7 @@ t.test('a link that comes into the way of a file is not followed', async t => {
   t.equal((await files.read('/dev/zero', 0, 9)).length, 0, 'nor is a device read')
 })
 
-t.test('a file that is no file, and one that is not ours', async t => {
+t.test('handles special files and inaccessible files', async t => {
   const top = t.testdir({ file: 'x' })
   const files = new SystemFiles()
   await mkdir(`${top}/d`)
@@ -262,7 +262,7 @@ t.test('parts of files are read by bytes', async t => {
   t.match(await get('browse', {}), { status: 400, body: "Expecting 'path=value' in query.\n" })
 })
 
-t.test('answers when the disk refuses to read', async t => {
+t.test('reports disk read errors', async t => {
   const { files, get } = await inMemory()
   const answers: Record<string, [number, string]> = {
     EACCES: [403, ''],
@@ -317,7 +317,7 @@ t.test('downloads, and why some are refused', async t => {
   })
 })
 
-t.test('modes of files as text, and back', t => {
+t.test('formats and parses file modes', t => {
   const modes: [number, string][] = [
     [0o104_755, '-rwsr-xr-x'],
     [0o042_640, 'drw-r-S---'],

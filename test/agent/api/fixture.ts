@@ -1,4 +1,4 @@
-// An agent in a simulated world whose v1 API is asked.
+// A simulated agent for tests of its v1 API.
 
 import type { Output } from '../../../src/agent/containers/spec/program-io.ts'
 import type { AgentSetup } from '../../../src/agent/context.ts'

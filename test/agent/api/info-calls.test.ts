@@ -1,4 +1,4 @@
-// What the agent's v1 API tells of the agent, in the shapes of Mesos' agent.proto.
+// The informational calls of the agent's v1 API, in the format of Mesos' agent.proto.
 
 import t from 'tap'
 import { modeOf, modeText } from '../../../src/agent/api/file-mode.ts'
@@ -14,7 +14,7 @@ const asking =
     return answer.text === '' ? undefined : JSON.parse(answer.text)[name]
   }
 
-t.test('an agent that has nothing', async t => {
+t.test('an idle agent', async t => {
   const s = await scene()
   const ask = asking(s)
   t.strictSame(await ask('GET_FRAMEWORKS'), { frameworks: [], completed_frameworks: [] })
@@ -32,7 +32,7 @@ t.test('an agent that has nothing', async t => {
   t.match(agent_info, { id: { value: 'S0' }, hostname: 'agent.example.org', port: 5051 })
 })
 
-t.test('frameworks, executors and tasks, wherever they are on their way', async t => {
+t.test('lists active frameworks, executors and tasks in every state', async t => {
   const { s } = await apiScene()
   const ask = asking(s)
   const secret = { type: 'VALUE' as const, value: { data: btoa('hidden') } }
@@ -68,7 +68,7 @@ t.test('frameworks, executors and tasks, wherever they are on their way', async 
   t.strictSame(state.get_frameworks.frameworks, frameworks)
 })
 
-t.test('frameworks, executors and tasks that are over, and the agent itself', async t => {
+t.test('lists completed frameworks, executors and tasks, and describes the agent', async t => {
   const s = await scene()
   const ask = asking(s)
   const other = framework('F2')
@@ -138,7 +138,7 @@ t.test('plugins that would provide storage are refused', async t => {
   t.equal((await ask('POST', '{"type":"PIZZA"}')).status, 400)
 })
 
-t.test('metrics, and how much the log says', async t => {
+t.test('metrics and logging level', async t => {
   const s = await scene()
   const ask = asking(s)
   const { metrics } = await ask('GET_METRICS', { timeout: { nanoseconds: 5e9 } })

@@ -22,7 +22,7 @@ const of = (headers: Record<string, string>, isStream = false) => {
   return 'status' in media ? [media.status, media.body] : media
 }
 
-t.test('calls that are one message', t => {
+t.test('non-streaming calls', t => {
   const type = { 'content-type': JSON_TYPE }
   const json = { form: 'json', answer: 'json', wantsStream: false }
   t.strictSame(of(type), json)
@@ -40,7 +40,7 @@ t.test('calls that are one message', t => {
   t.end()
 })
 
-t.test('calls and answers that are streams', t => {
+t.test('streaming requests and responses', t => {
   const type = { 'content-type': RECORDS, 'message-content-type': PROTOBUF }
   const forms = { form: 'protobuf', answer: 'json', wantsStream: false }
   t.strictSame(of(type, true), forms)

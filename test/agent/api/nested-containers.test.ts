@@ -155,7 +155,7 @@ t.test('requests that the agent does not support are refused', async t => {
   t.equal((await post(s, launch(id('x')))).status, 200, 'the name is free')
 })
 
-t.test('what a container shares with its parent, and what it has of its own', async t => {
+t.test('a nested container shares some settings with its parent and overrides others', async t => {
   const isolation = new Set(['namespaces/ipc', 'cgroups/cpu', 'cgroups/mem', 'disk/du'] as const)
   const { s, id } = await apiScene({ isolation })
   const linux = (linux_info: object) => ({ container: { ...MESOS, linux_info } })
@@ -206,7 +206,7 @@ t.test('containers of Docker cannot contain others', async t => {
   t.match(answer, { status: 400, text: /run by Docker, which nests no containers/ })
 })
 
-t.test("a resource that a container does not request is bounded as its host's", t => {
+t.test("a nested container inherits its parent's limit for resources it does not request", t => {
   const host = {
     resources: { cpus: 2, memMb: 512, diskMb: 100 },
     limits: { memMb: 1024 },
@@ -227,7 +227,7 @@ const inside = (host: LaunchSpec, name: string): Partial<LaunchSpec> => ({
   inside: host.containerId,
 })
 
-t.test('real containers are held to what their host may have, or less', skip, async t => {
+t.test("real nested containers are limited to at most their parent's resources", skip, async t => {
   const { processes, spec, run, text } = await place(t, 'cgroups/mem,cgroups/cpu,namespaces/pid')
   const resources = { cpus: 1, memMb: 64 }
   const host = spec('sleep 1000', { resources })
@@ -245,22 +245,18 @@ t.test('real containers are held to what their host may have, or less', skip, as
   t.equal(launched.limitation?.(), undefined, 'nor has it taken too much itself')
 })
 
-t.test(
-  'a host that takes too much memory is reported, also after containers ran inside',
-  skip,
-  async t => {
-    const { top, processes, spec, run } = await place(t, 'cgroups/mem')
-    const eat = 'until [ -e go ]; do sleep 0.1; done; head -c 100m /dev/zero | tail | wc -c'
-    const host = spec(eat, { resources: { cpus: 1, memMb: 64 } })
-    const launched = await processes.launch(host)
-    await run('true', { ...inside(host, 'one'), resources: { cpus: 0.1, memMb: 40 } })
-    writeFileSync(`${top}/box/go`, '')
-    await launched.exited
-    t.equal(launched.limitation?.()?.reason, 'REASON_CONTAINER_LIMITATION_MEMORY')
-  },
-)
+t.test("a parent's OOM is reported, also after nested containers ran", skip, async t => {
+  const { top, processes, spec, run } = await place(t, 'cgroups/mem')
+  const eat = 'until [ -e go ]; do sleep 0.1; done; head -c 100m /dev/zero | tail | wc -c'
+  const host = spec(eat, { resources: { cpus: 1, memMb: 64 } })
+  const launched = await processes.launch(host)
+  await run('true', { ...inside(host, 'one'), resources: { cpus: 0.1, memMb: 40 } })
+  writeFileSync(`${top}/box/go`, '')
+  await launched.exited
+  t.equal(launched.limitation?.()?.reason, 'REASON_CONTAINER_LIMITATION_MEMORY')
+})
 
-t.test('a session in such a container is held to its limits', skip, async t => {
+t.test('a session in a nested container is subject to its limits', skip, async t => {
   const { processes, spec } = await place(t, 'cgroups/mem')
   const host = spec('sleep 1000')
   const { pid } = await processes.launch(host)
@@ -284,7 +280,7 @@ const PLACES: readonly [string, typeof skip, (t: Test) => Promise<Place['process
   ['linux', skip, async t => (await place(t, 'cgroups/cpu')).processes],
 ]
 for (const [name, skipped, start] of PLACES) {
-  t.test(`${name}: real containers end with their host`, skipped, async t => {
+  t.test(`${name}: real nested containers terminate with their parent`, skipped, async t => {
     const cwd = t.testdir()
     const processes = await start(t)
     const sleeper = (more: Partial<LaunchSpec>): LaunchSpec => ({

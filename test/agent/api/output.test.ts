@@ -77,7 +77,7 @@ t.test(
   },
 )
 
-t.test('quiet files are looked at less and less often', async t => {
+t.test('idle files are polled with backoff', async t => {
   const { clock, looks, tail, add } = files()
   const { said } = reader(tail)
   const pauses = () => looks.slice(1).map((at, i) => at - looks[i]!)
@@ -136,7 +136,7 @@ t.test('a session does not wait for an attached client that does not read', asyn
   t.equal(kept, 1024 * 1024)
 })
 
-t.test('records for a client: output, heartbeats, and why there is no more', async t => {
+t.test('output records carry data, heartbeats and the reason for the end', async t => {
   const clock = new VirtualClock()
   const pieces = [deferred<Output>(), deferred<Output>()]
   let left = 0
@@ -172,7 +172,7 @@ t.test('records for a client: output, heartbeats, and why there is no more', asy
   t.strictSame([await next(), left], ['the end', 1])
 })
 
-t.test('input for a program that people talk to', async t => {
+t.test('forwards input to an interactive process', async t => {
   const told: unknown[] = []
   const input: Input = {
     write: async data => void told.push(Buffer.from(data).toString()),

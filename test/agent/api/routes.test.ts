@@ -21,7 +21,7 @@ function routes(stored: object) {
   return { delays, log, ask: (path: string, request = {}) => handlers.get(path)!(request) }
 }
 
-t.test('/state waits for operations that have arrived, for half a second', async t => {
+t.test('/state waits up to 500 ms for pending operations', async t => {
   for (const ends of ['the operations', 'the time']) {
     const idle = deferred()
     const { ask, delays } = routes({ arrived: new Set(['one']), idle: idle.promise })
@@ -34,7 +34,7 @@ t.test('/state waits for operations that have arrived, for half a second', async
   }
 })
 
-t.test('a call that fails inside of the agent is answered, and logged', async t => {
+t.test('an internal error returns 500 and is logged', async t => {
   const { ask, log } = routes({})
   const request = { method: 'POST', headers: JSON_TYPE, body: bytes('{"type":"GET_TASKS"}') }
   t.match(await ask('/api/v1', request), { status: 500, body: /its log says why/ })

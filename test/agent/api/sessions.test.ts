@@ -1,4 +1,4 @@
-// Programs that join a running container and talk to somebody, and containers with a terminal.
+// Interactive exec sessions in running containers, and containers with a terminal.
 
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -65,7 +65,7 @@ function listen(joined: JoinedProcess) {
 }
 
 for (const [name, skipped, make] of PLACES) {
-  t.test(`${name}: a program joins, reads, writes and ends`, skipped, async t => {
+  t.test(`${name}: an exec session reads input, writes output and exits`, skipped, async t => {
     const { processes, spec } = await make(t)
     const its = spec('export IN=side; sleep 1000')
     const task = await processes.launch({ ...its, env: { ...ENV, OF_TASK: 'yes' } })
@@ -131,7 +131,7 @@ for (const [name, skipped, make] of PLACES) {
   })
 
   t.test(
-    `${name}: a joined program stays while its container is asked to end`,
+    `${name}: an exec session keeps running during its container's grace period`,
     skipped,
     async t => {
       const { processes, spec, text } = await make(t)
@@ -158,7 +158,7 @@ for (const [name, skipped, make] of PLACES) {
     },
   )
 
-  t.test(`${name}: a joined program can have a terminal`, skipped, async t => {
+  t.test(`${name}: an exec session can have a terminal`, skipped, async t => {
     const { processes, spec } = await make(t)
     const its = spec('sleep 1000')
     const task = await processes.launch(its)

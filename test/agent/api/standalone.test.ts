@@ -1,5 +1,5 @@
-// Containers that belong to no framework: what they are asked for and made of, and that they outlive their agent, in a simulated
-// world. test/process/standalone.long.test.ts has real ones.
+// Standalone containers, which belong to no framework: validation, launch and recovery in
+// simulation. test/process/standalone.long.test.ts uses real containers.
 
 import t from 'tap'
 import type { AgentOptions } from '../../../src/agent/context.ts'
@@ -51,7 +51,7 @@ async function listed(s: Scene, which: object): Promise<readonly { container_id:
 const records = (s: Scene): string[] =>
   [...s.checkpoints.files.keys()].filter(path => path.endsWith('/container.info'))
 
-t.test('one is launched, listed, entered, killed and removed', async t => {
+t.test('a standalone container is launched, listed, entered, killed and removed', async t => {
   const { discarded, breaks, options } = garbage()
   let renewed = 0
   const { s, joins, parent } = await apiScene({ ...options, renew: () => renewed++ })
@@ -154,7 +154,7 @@ t.test('a name can be used again, and its sandbox stays', async t => {
   t.strictSame(records(s), [])
 })
 
-t.test('what it cannot have', async t => {
+t.test('rejects unsupported launch requests', async t => {
   const { s } = await apiScene()
   const mem = { resources: [scalar('mem', 64)] }
   const refusals: [object, RegExp][] = [
@@ -187,31 +187,36 @@ t.test('an agent without an id launches none', async t => {
   t.match(await post(s, launch(one)), { status: 503, text: /has not registered/ })
 })
 
-t.test('it outlives its agent, and what is in it does not', async t => {
-  const { s } = await apiScene()
-  await post(s, launch(one, { command: { value: 'sleep 1000', user: 'nobody' } }))
-  await post(s, launch({ value: 'two' }))
-  await post(s, launch(inOne('own'), { container: { type: 'MESOS' } }))
-  const [, first, second] = s.processes.launched
-  s.crashAgent()
-  second!.end(768)
-  await s.restartAgent()
-  await s.world.settle()
-  t.strictSame(
-    (await listed(s, { show_standalone: true, show_nested: true })).map(each => each.container_id),
-    [one],
-  )
-  const ended = await post(s, named('WAIT_CONTAINER', { value: 'two' }))
-  t.strictSame(JSON.parse(await read(s, ended)).wait_container, { exit_status: 768 })
-  t.equal(records(s).length, 1, 'of the one that runs')
-  t.equal((await post(s, launch(one))).status, 202)
-  t.equal((await post(s, named('KILL_CONTAINER', one))).status, 200)
-  t.notOk(first!.isAlive)
-  await s.world.settle()
-  t.strictSame([records(s), s.processes.remembered], [[], []])
-})
+t.test(
+  'a standalone container survives an agent restart, but its nested containers do not',
+  async t => {
+    const { s } = await apiScene()
+    await post(s, launch(one, { command: { value: 'sleep 1000', user: 'nobody' } }))
+    await post(s, launch({ value: 'two' }))
+    await post(s, launch(inOne('own'), { container: { type: 'MESOS' } }))
+    const [, first, second] = s.processes.launched
+    s.crashAgent()
+    second!.end(768)
+    await s.restartAgent()
+    await s.world.settle()
+    t.strictSame(
+      (await listed(s, { show_standalone: true, show_nested: true })).map(
+        each => each.container_id,
+      ),
+      [one],
+    )
+    const ended = await post(s, named('WAIT_CONTAINER', { value: 'two' }))
+    t.strictSame(JSON.parse(await read(s, ended)).wait_container, { exit_status: 768 })
+    t.equal(records(s).length, 1, 'of the one that runs')
+    t.equal((await post(s, launch(one))).status, 202)
+    t.equal((await post(s, named('KILL_CONTAINER', one))).status, 200)
+    t.notOk(first!.isAlive)
+    await s.world.settle()
+    t.strictSame([records(s), s.processes.remembered], [[], []])
+  },
+)
 
-t.test('it does not outlive its machine, nor the end of all', async t => {
+t.test('a standalone container survives neither a reboot nor a cleanup', async t => {
   const { s } = await apiScene()
   await post(s, launch(one))
   s.crashAgent()
@@ -229,7 +234,7 @@ t.test('it does not outlive its machine, nor the end of all', async t => {
   t.notOk(again.isAlive)
 })
 
-t.test('nobody goes on with those of an agent that leaves', async t => {
+t.test('standalone containers of an unregistered agent are not recovered', async t => {
   const { s } = await apiScene()
   await post(s, launch(one))
   const forgotten: string[] = []
@@ -239,7 +244,7 @@ t.test('nobody goes on with those of an agent that leaves', async t => {
   t.ok(forgotten.includes(s.processes.launched.at(-1)!.spec.containerId), 'they end with it')
 })
 
-t.test('a damaged record is named', async t => {
+t.test('a corrupt record is reported', async t => {
   const { s } = await apiScene()
   await post(s, launch(one))
   const [path = ''] = records(s)
@@ -249,7 +254,7 @@ t.test('a damaged record is named', async t => {
   await t.rejects(s.restartAgent(), { message: /container\.info/ })
 })
 
-t.test('removals of one standalone container take turns', async t => {
+t.test('removals of one standalone container are serialized', async t => {
   const discards: ((isGone: boolean) => void)[] = []
   const files = { status: async () => ({}), list: async () => ['one', 'one2'] }
   const gc = { discard: () => new Promise(resolve => discards.push(resolve)) }

@@ -5,7 +5,7 @@ import { VERSION_INFO } from '../../../src/base/version.ts'
 import { parseResources } from '../../../src/resources/parse.ts'
 import { AGENT, AWARE, command, custom, MASTER, podExecutor, type Scene, scene } from '../world.ts'
 
-t.test('a task that waits for its executor is shown with all that is known of it', async t => {
+t.test('a queued task is shown with all its fields', async t => {
   const s = await scene({ program: () => ({}) })
   const labels = { labels: [{ key: 'team', value: 'eng' }] }
   const discovery = { visibility: 'CLUSTER' as const, name: 'web' }

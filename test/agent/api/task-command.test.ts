@@ -5,7 +5,7 @@ import { shownCommand, taskCommand } from '../../../src/agent/api/task-command.t
 import { taskRecord } from '../../../src/agent/state/task-record.ts'
 import { AWARE, command } from '../world.ts'
 
-t.test('the command of a task is found wherever the agent keeps the task', t => {
+t.test('finds the command of a queued, running or completed task', t => {
   const record = (id: string, value = id) => taskRecord(command(id, value), AWARE)
   const executor = {
     queued: new Map<string, object>([
@@ -35,7 +35,7 @@ t.test('the command of a task is found wherever the agent keeps the task', t => 
   t.end()
 })
 
-t.test('a command is shown without what may be secret', t => {
+t.test('redacts possible secrets from a command', t => {
   t.strictSame(shownCommand({}), { shell: true, arguments: [], environment: [], uris: [] })
   const hidden = ['DB_PASSWORD', 'apikey', 'API_KEY', 'ACCESSKEY', 'AWS_ACCESS_KEY', 'OAUTH']
   const variables = [

@@ -30,7 +30,7 @@ async function opened(options: Parameters<typeof apiScene>[0] = {}) {
   return { ...made, ref, done, open }
 }
 
-t.test('a shell says and hears', async t => {
+t.test('a shell receives input and sends output', async t => {
   const { joins, ref, done, open } = await opened()
   joins.says = [{ stream: 'STDOUT', data: bytes('$ ') }]
   joins.hangs = true
@@ -50,7 +50,7 @@ t.test('a shell says and hears', async t => {
   t.strictSame(await done(ref.ask('write', { terminal })), { end: 'closed' })
 })
 
-t.test('a shell knows the home of its user, unless the task has another one', async t => {
+t.test("a shell gets its user's HOME unless the task overrides it", async t => {
   const { joins, open } = await opened()
   await open()
   const [program, ...args] = joins.specs[0]!.argv
@@ -73,7 +73,7 @@ t.test('without a shell, and after a signal', async t => {
   }
 })
 
-t.test('a shell that nobody reads ends', async t => {
+t.test('a shell is terminated if nobody reads its output', async t => {
   const { s, joins, ref, done, open } = await opened()
   joins.hangs = true
   const { terminal = '' } = await open()
@@ -89,7 +89,7 @@ t.test('a shell that nobody reads ends', async t => {
   t.strictSame(await done(ref.ask('read', { terminal: other })), { end: 'closed' })
 })
 
-t.test('who may open one', async t => {
+t.test('only authorized callers can open a terminal', async t => {
   const { s, done, open, parent } = await opened({
     printableFlags: { authenticate_http_readwrite: 'true' },
   })
@@ -170,7 +170,7 @@ t.test('a terminal whose reader comes in time stays open', async t => {
   t.strictSame(joins.killed, ['SIGKILL'])
 })
 
-t.test('sizes that no terminal has change nothing, and a failure ends nothing', async t => {
+t.test('invalid terminal sizes are ignored, and a failed resize is not fatal', async t => {
   const { s, joins, ref, done, open } = await opened()
   joins.hangs = true
   const { terminal = '' } = await open()

@@ -1,4 +1,4 @@
-// The agent's readings of the processor time and memory that tasks use.
+// Sampling of the CPU and memory usage of tasks.
 
 import t from 'tap'
 import { Actor } from '../../../src/actors/actor.ts'
@@ -17,7 +17,7 @@ import { AGENT, AWARE, command, custom, EXECUTOR, scene } from '../world.ts'
 
 const MB = 2 ** 20
 
-t.test('cores are the processor time between two readings', async t => {
+t.test('CPU usage is derived from the CPU time between two samples', async t => {
   const use = new UsageHistory(100)
   use.read({ time: 110, cpuSeconds: 5, memBytes: 7 })
   t.equal(use.cpus, 0.5, 'since its start')
@@ -35,7 +35,7 @@ t.test('cores are the processor time between two readings', async t => {
   t.equal(use.cpus, 0, 'a process took its time with it')
 })
 
-t.test('old samples are joined to minutes, and forgotten after an hour', async t => {
+t.test('old samples are merged per minute, and dropped after an hour', async t => {
   const samples: UsageSample[] = []
   const begin = 6_000
   for (let time = begin + 10; time <= begin + 7_200; time += 10) {
@@ -66,7 +66,7 @@ class Asker extends Actor {
     })
 }
 
-t.test('the agent tells what its tasks use, and used', async t => {
+t.test('the agent reports current and past task usage', async t => {
   const reads: string[] = []
   const s = await scene()
   const processes: Processes = s.processes
@@ -110,7 +110,7 @@ t.test('the agent tells what its tasks use, and used', async t => {
   t.strictSame(unknown, { samples: [] })
 })
 
-t.test('rates need half a second, and samples something new', t => {
+t.test('a rate needs half a second, and a sample needs new data', t => {
   const use = new UsageHistory(100)
   use.read({ time: 100.5, cpuSeconds: 1, memBytes: 5 })
   t.strictSame([use.cpus, use.memBytes], [2, 5])
@@ -133,7 +133,7 @@ t.test('rates need half a second, and samples something new', t => {
   t.end()
 })
 
-t.test('samples of one minute are joined by their length', t => {
+t.test('samples of one minute are weighted by their duration', t => {
   const at = (time: number, cpus_used: number, mem_used = 1): UsageSample => ({
     time,
     cpus_used,
@@ -177,7 +177,7 @@ async function watched(used: (id: string) => ContainerStatistics | undefined) {
   return { s, now: () => done(asker.now()), history: (id: string) => done(asker.history(id)) }
 }
 
-t.test('all that is known of a task, and of the tasks of one executor', async t => {
+t.test("reports the full usage of a task, and of an executor's tasks", async t => {
   const all: ContainerStatistics = {
     cpus_user_time_secs: 2,
     cpus_system_time_secs: 1,
@@ -248,7 +248,7 @@ t.test('the last minutes of tasks that have ended are kept for an hour', async t
   t.strictSame(['t0', 't1', 't2', 't201', 'stays'].map(isKnown), [false, false, true, true, true])
 })
 
-t.test('readings take a small part of the time, and leave others their turn', async t => {
+t.test('sampling uses a small share of the time and yields to other work', async t => {
   const { state, add } = books()
   const clock = new VirtualClock()
   const framework = state.addFramework('F1', AWARE)

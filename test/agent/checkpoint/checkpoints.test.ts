@@ -1,4 +1,4 @@
-// The agent's own record, by which the next agent finds all others.
+// Writing checkpoints, including the agent record through which recovery finds the others.
 
 import t from 'tap'
 import { Checkpoints } from '../../../src/agent/checkpoint/checkpoints.ts'
@@ -34,7 +34,7 @@ t.test('a record that did not fit on the disk is written before the next launch'
   t.ok(disk.files.has(RECORD))
 })
 
-t.test('no later agent finds one that has left, whatever is written then', async t => {
+t.test('an unregistered agent is never recovered, even after later writes', async t => {
   const { disk, checkpoints } = scene()
   await checkpoints.agent(INFO)
   t.equal(disk.links.size, 1)
@@ -43,7 +43,7 @@ t.test('no later agent finds one that has left, whatever is written then', async
   t.equal(disk.links.size, 0)
 })
 
-t.test('the record is looked for now and then, and made again if somebody removed it', async t => {
+t.test('the agent record is checked periodically and recreated if deleted', async t => {
   const { disk, checkpoints, world, log } = scene()
   await checkpoints.agent(INFO)
   const looks = t.capture(disk, 'readLink', disk.readLink.bind(disk))
@@ -58,7 +58,7 @@ t.test('the record is looked for now and then, and made again if somebody remove
   t.match(log.messages('warn'), [/somebody has removed checkpoints/])
 })
 
-t.test('lines are read as they were written, and a damaged one is named', t => {
+t.test('lines round-trip, and a corrupt line is reported', t => {
   const values = [{ a: 'ü' }, [Number.POSITIVE_INFINITY], 7]
   const text = values.map(toLine).join('')
   const bytes = Buffer.byteLength(text)
@@ -76,7 +76,7 @@ t.test('lines are read as they were written, and a damaged one is named', t => {
   t.end()
 })
 
-t.test('what an agent may say otherwise than the one before, under each policy', t => {
+t.test('each reconfiguration policy allows the right changes', t => {
   const info = (more: Partial<AgentInfo> = {}): AgentInfo => ({
     hostname: 'here',
     resources: [...parseResources('cpus:4').list()],
@@ -164,7 +164,7 @@ const finished = (uuid: string) => ({
 const missing = () => Object.assign(new Error('no such file'), { code: 'ENOENT' })
 const turn = () => new Promise(resolve => setImmediate(resolve))
 
-t.test('what is written to a directory waits until its removal is done', async t => {
+t.test('writes to a directory wait for its pending removal', async t => {
   const { disk, checkpoints } = scene()
   await checkpoints.agent(INFO)
   const remove = disk.remove.bind(disk)
@@ -195,7 +195,7 @@ t.test('what is written to a directory waits until its removal is done', async t
   }
 })
 
-t.test('a framework is written down when it has changed, or could not be before', async t => {
+t.test('a framework is checkpointed when it changes or after a failed write', async t => {
   const { disk, checkpoints } = scene()
   const written: string[] = []
   disk.watch = path => written.push(path)
@@ -215,7 +215,7 @@ t.test('a framework is written down when it has changed, or could not be before'
   t.equal(written.length, 1, 'its directory was removed')
 })
 
-t.test('a task that could not be written down has no updates there', async t => {
+t.test('updates are not checkpointed for a task whose checkpoint failed', async t => {
   const { disk, checkpoints } = scene()
   await checkpoints.agent(INFO)
   t.equal(checkpoints.update(finished('A')), undefined)
@@ -225,7 +225,7 @@ t.test('a task that could not be written down has no updates there', async t => 
   t.equal(checkpoints.update(finished('A')), undefined)
 })
 
-t.test('nobody waits for updates of a framework that is gone', async t => {
+t.test('updates of a removed framework are not awaited', async t => {
   const { disk, checkpoints, log, world } = scene()
   await checkpoints.agent(INFO)
   await checkpoints.task(RUN, FRAMEWORK, undefined, TASK)
@@ -257,7 +257,7 @@ t.test(
   },
 )
 
-t.test('of several records of draining, or of stored resources, the last one stays', async t => {
+t.test('the latest drain record and resources record win', async t => {
   const { disk, checkpoints } = scene()
   await checkpoints.agent(INFO)
   const path = '/w/meta/slaves/S0/drain.config'

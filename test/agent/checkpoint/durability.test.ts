@@ -41,7 +41,7 @@ const running = (uuid: string, value = 't') => ({
   status: { task_id: { value }, state: 'TASK_RUNNING' as const },
 })
 
-t.test('only what counts after a restart of the machine is flushed', async t => {
+t.test('only data that matters after a reboot is flushed', async t => {
   const { disk, checkpoints } = bench('boot')
   const written: Record<string, boolean> = {}
   const noting: CheckpointDisk = disk
@@ -108,7 +108,7 @@ t.test('a write waits for the last of two removals', async t => {
   t.equal(disk.files.size, 1)
 })
 
-t.test('a task that fails to be written takes nothing from the others', async t => {
+t.test('a failed task checkpoint does not affect other tasks', async t => {
   const { disk, checkpoints } = bench()
   await checkpoints.task(RUN, AWARE, undefined, TASK)
   disk.failure = new Error('no space')
@@ -179,7 +179,7 @@ t.test('past tasks are appended to a file until it is full, and read in order', 
   t.equal(read.map(({ container_id }) => container_id).join(''), '01234567')
 })
 
-t.test('a disk that takes no past tasks is complained of twice a minute', async t => {
+t.test('failed writes of past tasks are logged twice a minute', async t => {
   const { disk, past, world, log } = bench()
   disk.failure = new Error('no space')
   for (let i = 0; i < 6; i++) {
@@ -190,7 +190,7 @@ t.test('a disk that takes no past tasks is complained of twice a minute', async 
   t.equal(log.messages('warn').length, 2)
 })
 
-t.test('a volume whose data is deleted is not written down for the next agent', async t => {
+t.test('a volume whose data is being deleted is not checkpointed', async t => {
   const s = await scene()
   const volume: Resource = {
     name: 'disk',
@@ -215,7 +215,7 @@ t.test('a record that lacks its fields is damaged', t => {
   t.end()
 })
 
-t.test('updates of a task that an earlier agent wrote down go behind its whole lines', async t => {
+t.test('after recovery, updates are appended after the last complete line', async t => {
   const { disk, checkpoints } = bench()
   disk.files.set('/w/updates', `whole\n${'half'.repeat(200)}`)
   checkpoints.follow('F1', 't', { path: '/w/updates', bytes: 6, isTorn: true, terminal: undefined })

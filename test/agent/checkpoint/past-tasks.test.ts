@@ -26,31 +26,28 @@ const record = (id: string): PastTask => ({
   },
 })
 
-t.test(
-  'tasks are written down again after so many waited for a broken disk that one was left out',
-  async t => {
-    const disk = new MemoryCheckpoints()
-    const log = collectingLogger()
-    const { clock } = new World({ log })
-    const past = new PastTasks({ disk, workDir: '/w', clock, log })
-    let release = (): void => {}
-    disk.held = new Promise(resolve => (release = resolve))
-    for (let i = 0; i < 9; i++) past.add('S0', record(`${i}`))
-    disk.failure = new Error('no space left')
-    release()
-    await new Promise(resolve => setImmediate(resolve))
-    disk.held = undefined
-    disk.failure = undefined
-    past.add('S0', record('left out'))
-    await new Promise(resolve => setImmediate(resolve))
-    past.add('S0', record('last'))
-    await new Promise(resolve => setImmediate(resolve))
-    const ids = (await readPastTasks(disk, '/w', 'S0')).map(({ task }) => task.task_id.value)
-    t.strictSame(ids, ['1', '2', '3', '4', 'last'])
-  },
-)
+t.test('checkpointing resumes after the queue overflowed on a broken disk', async t => {
+  const disk = new MemoryCheckpoints()
+  const log = collectingLogger()
+  const { clock } = new World({ log })
+  const past = new PastTasks({ disk, workDir: '/w', clock, log })
+  let release = (): void => {}
+  disk.held = new Promise(resolve => (release = resolve))
+  for (let i = 0; i < 9; i++) past.add('S0', record(`${i}`))
+  disk.failure = new Error('no space left')
+  release()
+  await new Promise(resolve => setImmediate(resolve))
+  disk.held = undefined
+  disk.failure = undefined
+  past.add('S0', record('left out'))
+  await new Promise(resolve => setImmediate(resolve))
+  past.add('S0', record('last'))
+  await new Promise(resolve => setImmediate(resolve))
+  const ids = (await readPastTasks(disk, '/w', 'S0')).map(({ task }) => task.task_id.value)
+  t.strictSame(ids, ['1', '2', '3', '4', 'last'])
+})
 
-t.test('records fill files one after the other, and the oldest files go', async t => {
+t.test('record files rotate, and the oldest are deleted', async t => {
   const disk = new MemoryCheckpoints()
   const log = collectingLogger()
   const { clock } = new World({ log })

@@ -1,4 +1,4 @@
-// Checkpoints of an agent, as the next one reads them.
+// Reading checkpoints during agent recovery.
 
 import t from 'tap'
 import { Checkpoints } from '../../../src/agent/checkpoint/checkpoints.ts'
@@ -137,7 +137,7 @@ t.test('a disk without an agent, or with one that has run nothing', async t => {
   })
 })
 
-t.test('a damaged file is named, and without --strict all that needs it is left out', async t => {
+t.test('a corrupt file is reported, and without --strict its dependents are skipped', async t => {
   const run = `${F1}/executors/pod/runs/C2`
   const all = { alone: ['alone'], pod: ['one', 'two'] }
   const cases: [file: string, left: Record<string, string[]>][] = [

@@ -1,4 +1,4 @@
-// Tokens of executors that outlive their agent: the next agent accepts them, whatever the cluster's secret is by then.
+// Executor tokens stay valid after an agent restart, even if the cluster secret has changed.
 
 import { createHmac } from 'node:crypto'
 import t from 'tap'
@@ -29,7 +29,7 @@ async function scene() {
   return { disk, checkpoints, run }
 }
 
-t.test('a token is found again under the next secret, until its executor has ended', async t => {
+t.test('a token stays valid under a new secret until its executor exits', async t => {
   const { disk, checkpoints, run } = await scene()
   const token = deriveToken(FIRST, CUSTOM)
   await checkpoints.token(run, token)
@@ -41,7 +41,7 @@ t.test('a token is found again under the next secret, until its executor has end
   t.strictSame([...(await found())], [])
 })
 
-t.test('executors of an agent that wrote no tokens down', async t => {
+t.test('recovers executors whose tokens were not checkpointed', async t => {
   const { disk } = await scene()
   const executors = '/w/meta/slaves/S0/frameworks/F/executors'
   const record = (kind: string) =>
@@ -68,7 +68,7 @@ t.test('executors of an agent that wrote no tokens down', async t => {
   )
 })
 
-t.test('an agent that is the first one here', async t => {
+t.test('an agent with nothing to recover', async t => {
   const disk = new MemoryCheckpoints()
   t.equal(
     (await recoverTokens({ disk, workDir: '/w', secrets: [FIRST], warn: text => t.fail(text) }))
@@ -77,7 +77,7 @@ t.test('an agent that is the first one here', async t => {
   )
 })
 
-t.test('a web token is that of one executor, and of one run of it', async t => {
+t.test('a JWT is valid for one run of one executor', async t => {
   const tokens = webTokens(Buffer.from(FIRST), true, () => [])
   const executor = { frameworkId: 'F', executorId: 'E', containerId: 'C' }
   const token = tokens.make(executor)
@@ -97,7 +97,7 @@ t.test('a web token is that of one executor, and of one run of it', async t => {
   t.match(JSON.parse(Buffer.from(head!, 'base64url').toString()), { alg: 'HS256', typ: 'JWT' })
 })
 
-t.test('web tokens that others have made with the key', async t => {
+t.test('JWTs that others signed with the key', async t => {
   const key = Buffer.from(FIRST)
   const tokens = webTokens(key, true, () => [])
   const executor = { frameworkId: 'F', executorId: 'E', containerId: 'C' }
@@ -117,7 +117,7 @@ t.test('web tokens that others have made with the key', async t => {
   t.equal(check(made({ alg: 'HS256' }, { ...claims, exp: 'never' })), 'unknown')
 })
 
-t.test('tokens that are made of a secret say whose they are', t => {
+t.test('tokens derived from a secret identify their executor', t => {
   const tokens = clusterTokens([FIRST, SECOND], principal => (principal === CUSTOM ? ['old'] : []))
   const executor = { frameworkId: 'F', executorId: 'custom', containerId: 'C' }
   const other = { ...executor, executorId: 'other' }

@@ -1,4 +1,5 @@
-// The agent's own executors without an agent. The tests speak in its place, and decide when launches and writes are done.
+// The built-in executors without an agent. The tests play the agent and control when launches and
+// writes complete.
 
 import t from 'tap'
 import { Actor } from '../../../src/actors/actor.ts'
@@ -287,7 +288,7 @@ t.test('a kill during the launch abandons it, and has no shutdown delay', async 
   t.equal(forGood.length, 1)
 })
 
-t.test('an executor that ends takes its command along, whenever that begins to run', async t => {
+t.test('a terminating executor kills its command, even one that starts later', async t => {
   const late = bench()
   await late.single()
   await late.launch()
@@ -353,7 +354,7 @@ t.test('the completion time does not change a kill or an end that came before', 
   }
 })
 
-t.test('a command that ends while its kill is written down gets no signal', async t => {
+t.test('a command that exits while its kill is checkpointed gets no signal', async t => {
   const b = bench()
   const written = deferred()
   const noted: KillRecord[] = []
@@ -374,7 +375,7 @@ t.test('a command that ends while its kill is written down gets no signal', asyn
   t.strictSame([b.done, b.states().at(-1), b.isAlive()], [[], 'TASK_KILLED', true])
 })
 
-t.test('of an adopted command only what was not said yet is said', async t => {
+t.test('an adopted command reports only states not yet reported', async t => {
   const cases: [AdoptedCommand['state'], boolean, string[]][] = [
     ['TASK_STAGING', false, STARTED],
     ['TASK_STARTING', false, ['TASK_RUNNING']],
@@ -427,7 +428,7 @@ t.test('a command that had ended before its adoption has no process id', async t
   t.strictSame(b.said(), { state: 'TASK_FAILED', message: 'Command exited with status 3' })
 })
 
-t.test('a later kill may leave less time, never more', async t => {
+t.test('a later kill can shorten the grace period but not extend it', async t => {
   const never = Number.POSITIVE_INFINITY
   // The first kill's delay; the delay and grace of a kill 100 ms later; the times of the signals; the records that are written.
   const cases: [number | undefined, number, number, number[], string[]][] = [
@@ -549,7 +550,7 @@ t.test('an executor of groups may end while a sandbox is being made', async t =>
   t.strictSame([b.isAlive(), b.done, b.log.messages('error')], [false, [], []])
 })
 
-t.test('only the command executor of a task speaks for it', async t => {
+t.test("only a task's own command executor reports its status", async t => {
   const b = bench()
   await b.pod()
   await b.group('a')

@@ -70,7 +70,7 @@ t.test('a command runs: its updates, sandbox, environment and record', async t =
   t.same(s.master.exits, [], 'the master counts no executor for a command')
 })
 
-t.test('how a command ends is in the state and message of its last update', async t => {
+t.test("the final update's state and message describe how the command exited", async t => {
   const s = await scene({
     program: ({ argv }) =>
       argv[2] === 'crash' ? { onStart: process => process.end(11) } : undefined,
@@ -105,7 +105,7 @@ t.test('how a command ends is in the state and message of its last update', asyn
   t.match(spec.env, { X: '1', MESOS_SANDBOX: '/' })
 })
 
-t.test('a kill asks, waits its grace, and insists', async t => {
+t.test('a kill sends SIGTERM, then SIGKILL after the grace period', async t => {
   const s = await scene({ program: ({ argv }) => ({ ignoresSigterm: argv[2] === 'stubborn' }) })
   const killing = framework('F2', 'PARTITION_AWARE', 'TASK_KILLING_STATE')
   s.master.run(AWARE, command('gentle', 'gentle'))
@@ -157,7 +157,7 @@ t.test('a command runs as the user it names, if that is another one', async t =>
   )
 })
 
-t.test('a command that takes longer than it may fails', async t => {
+t.test('a command that exceeds its completion time fails', async t => {
   const s = await scene({ program: () => ({}) })
   s.master.run(AWARE, command('slow', 'x', { max_completion_time: { nanoseconds: 2e9 } }))
   await s.reaches('slow', 'TASK_FAILED')
@@ -167,27 +167,24 @@ t.test('a command that takes longer than it may fails', async t => {
   })
 })
 
-t.test(
-  'a task that is being killed keeps its grace, though its time is over meanwhile',
-  async t => {
-    const s = await scene({ program: () => ({ ignoresSigterm: true }), launchMs: 50 })
-    const limits = {
-      max_completion_time: { nanoseconds: 1e9 },
-      kill_policy: { grace_period: { nanoseconds: 10e9 } },
-    }
-    s.master.run(AWARE, command('early', 'x', limits), command('late', 'x', limits))
-    await s.world.advance(20)
-    s.master.kill(AWARE, 'early')
-    await s.reaches('late', 'TASK_RUNNING')
-    s.master.kill(AWARE, 'late')
-    await s.world.advance(9_000)
-    t.equal(s.processes.alive, 2)
-    for (const id of ['early', 'late']) {
-      await s.reaches(id, 'TASK_KILLED')
-      t.equal(s.master.last(id)?.reason, undefined)
-    }
-  },
-)
+t.test('a task being killed keeps its grace period past its completion time', async t => {
+  const s = await scene({ program: () => ({ ignoresSigterm: true }), launchMs: 50 })
+  const limits = {
+    max_completion_time: { nanoseconds: 1e9 },
+    kill_policy: { grace_period: { nanoseconds: 10e9 } },
+  }
+  s.master.run(AWARE, command('early', 'x', limits), command('late', 'x', limits))
+  await s.world.advance(20)
+  s.master.kill(AWARE, 'early')
+  await s.reaches('late', 'TASK_RUNNING')
+  s.master.kill(AWARE, 'late')
+  await s.world.advance(9_000)
+  t.equal(s.processes.alive, 2)
+  for (const id of ['early', 'late']) {
+    await s.reaches(id, 'TASK_KILLED')
+    t.equal(s.master.last(id)?.reason, undefined)
+  }
+})
 
 t.test('a task killed before it ran never runs', async t => {
   const s = await scene({ launchMs: 50 })
@@ -210,7 +207,7 @@ t.test('a task killed before it ran never runs', async t => {
   t.equal(s.master.last('t2')!.message, 'Command terminated with signal Terminated')
 })
 
-t.test('what cannot be launched fails with the reason', async t => {
+t.test('a failed launch reports its reason', async t => {
   const s = await scene()
   s.processes.failure = new Error('no more processes')
   s.master.run(AWARE, command('t1', 'true'))
@@ -232,7 +229,7 @@ t.test('what cannot be launched fails with the reason', async t => {
   await s.reaches('t3', 'TASK_FINISHED')
 })
 
-t.test('what the agent cannot do is refused, and said', async t => {
+t.test('unsupported tasks are rejected with a reason', async t => {
   const s = await scene()
   const old = framework('F3')
   const refused = (id: string, more: object) => command(id, 'true', more)
@@ -282,7 +279,7 @@ t.test('what the agent cannot do is refused, and said', async t => {
   await s.reaches('fine', 'TASK_FINISHED')
 })
 
-t.test('a task id comes again', async t => {
+t.test('a task id can be reused', async t => {
   const s = await scene()
   s.master.run(AWARE, command('t1', 'sleep 5'), command('t1', 'sleep 5'))
   await s.reaches('t1', 'TASK_RUNNING')
@@ -310,7 +307,7 @@ const LIMITATION = {
   resources: [{ name: 'mem', type: 'SCALAR' as const, scalar: { value: 64 } }],
 }
 
-t.test('a task that took too much has failed for that, and what it may take is told', async t => {
+t.test('a task that exceeds its limit fails, and the limit is reported', async t => {
   const isolation = new Set(['cgroups/cpu', 'cgroups/mem', 'namespaces/pid'] as const)
   const s = await scene({
     options: { isolation },
@@ -347,7 +344,7 @@ t.test('a task that took too much has failed for that, and what it may take is t
   )
 })
 
-t.test('an executor that took too much takes its tasks with it, with the reason', async t => {
+t.test('an executor that exceeds its limit fails its tasks with that reason', async t => {
   const s = await scene({
     program: ({ argv }) =>
       argv[2] === 'my-executor' ? { durationMs: 10, limitation: LIMITATION } : undefined,
@@ -363,7 +360,7 @@ t.test('an executor that took too much takes its tasks with it, with the reason'
   t.match(resources, { cpus: 0.2, memMb: 64 }, 'its own and its task’s')
 })
 
-t.test("what Docker runs has the grace that the agent's flag gives it", async t => {
+t.test("Docker containers get the grace period of the agent's flag", async t => {
   const s = await scene({
     program: () => ({ ignoresSigterm: true }),
     options: {
@@ -399,7 +396,7 @@ t.test('commands and groups end with the agent that runs them', async t => {
   )
 })
 
-t.test('a command that is launched while its agent ends does not stay', async t => {
+t.test('a command launched during agent shutdown is killed', async t => {
   const s = await scene({ program: () => ({}), launchMs: 50 })
   s.master.run(AWARE, command('a', 'x'))
   await s.world.advance(20)
@@ -418,7 +415,7 @@ t.test('a command that is killed during a launch that fails was killed', async t
   t.equal(s.master.last('a')?.message, 'Killed during its launch: no more processes')
 })
 
-t.test('commands of a framework that is gone have their grace', async t => {
+t.test('commands of a removed framework get their grace period', async t => {
   const s = await scene({ program: () => ({ ignoresSigterm: true }) })
   const kill_policy = { grace_period: { nanoseconds: 2e9 } }
   s.master.run(AWARE, command('a', 'x', { kill_policy }))

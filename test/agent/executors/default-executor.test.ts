@@ -30,7 +30,7 @@ const running = async (s: Scene, ...ids: string[]): Promise<void> => {
 
 for (const isNew of [true, false]) {
   const executor = isNew ? 'a new executor' : 'an executor that runs'
-  t.test(`a group for ${executor} fails whole if a task cannot be written down`, async t => {
+  t.test(`a whole group for ${executor} fails if a task cannot be checkpointed`, async t => {
     const s = await scene({ program: forever })
     if (!isNew) {
       s.master.runGroup(KEEPS, podExecutor(), group('there'))
@@ -109,7 +109,7 @@ t.test('a group dies together, and one that finishes leaves the others alone', a
   t.equal(s.master.exits.length, 1, 'with the last of its tasks the executor ends')
 })
 
-t.test('a group that cannot run, runs not at all', async t => {
+t.test('no task of an invalid group runs', async t => {
   const s = await scene()
   const volumes = [{ mode: 'RW' as const, container_path: 'x', host_path: '/y' }]
   const bad = command('bad', 'true', { container: { type: 'MESOS', volumes } })
@@ -127,7 +127,7 @@ t.test('a group that cannot run, runs not at all', async t => {
   t.equal(s.processes.launched.length, 0)
 })
 
-t.test('tasks of a group that cannot be launched take the others along', async t => {
+t.test('a failed launch kills the rest of the group', async t => {
   const s = await scene({ program: forever })
   s.files.makeDirectory = (path, mode) =>
     path.includes('/containers/') && makes++ === 1
@@ -176,7 +176,7 @@ t.test('tasks that take longer than their executor may are killed with it', asyn
   t.equal(s.master.exits.length, 1)
 })
 
-t.test('groups go on without their agent', async t => {
+t.test('groups survive an agent restart', async t => {
   const s = await scene({ program: forever })
   s.master.runGroup(KEEPS, podExecutor(), group('on', 'ends', 'killed'))
   s.master.runGroup(KEEPS, podExecutor(), group('c', 'd'), false)
@@ -207,31 +207,28 @@ t.test('groups go on without their agent', async t => {
   )
 })
 
-t.test(
-  'an agent that dies between an end and its tidying up leaves that to the next one',
-  async t => {
-    const s = await scene({ program: forever })
-    s.master.runGroup(KEEPS, podExecutor(), group('on', 'ends'))
-    await running(s, 'on', 'ends')
-    // It does not come to that.
-    const forget = t.capture(s.processes, 'forget', () => {})
-    processOf(s, 'ends').end(exitedWith(0))
-    await s.world.until(() => forget.args().length === 1, 'its end is on disk')
-    s.master.acknowledges = false
-    s.crashAgent()
-    forget.restore()
-    await s.restartAgent()
-    s.master.acknowledges = true
-    await s.world.until(() => s.master.last('ends')?.state === 'TASK_FINISHED', 'it is told')
-    await s.world.advance(30_000)
-    s.master.kill(KEEPS, 'on', 1_000)
-    await s.reaches('on', 'TASK_KILLED')
-    await s.world.advance(1_000)
-    t.same(s.processes.remembered, [])
-  },
-)
+t.test('a restarted agent completes an interrupted task cleanup', async t => {
+  const s = await scene({ program: forever })
+  s.master.runGroup(KEEPS, podExecutor(), group('on', 'ends'))
+  await running(s, 'on', 'ends')
+  // It does not come to that.
+  const forget = t.capture(s.processes, 'forget', () => {})
+  processOf(s, 'ends').end(exitedWith(0))
+  await s.world.until(() => forget.args().length === 1, 'its end is on disk')
+  s.master.acknowledges = false
+  s.crashAgent()
+  forget.restore()
+  await s.restartAgent()
+  s.master.acknowledges = true
+  await s.world.until(() => s.master.last('ends')?.state === 'TASK_FINISHED', 'it is told')
+  await s.world.advance(30_000)
+  s.master.kill(KEEPS, 'on', 1_000)
+  await s.reaches('on', 'TASK_KILLED')
+  await s.world.advance(1_000)
+  t.same(s.processes.remembered, [])
+})
 
-t.test('a task that had finished for good does not end its group under the next agent', async t => {
+t.test('a finished task does not kill its group after an agent restart', async t => {
   const s = await scene({ program: forever })
   s.master.runGroup(KEEPS, podExecutor(), group('on', 'ends'))
   await running(s, 'on', 'ends')
@@ -249,7 +246,7 @@ t.test('a task that had finished for good does not end its group under the next 
   t.ok(processOf(s, 'on').isAlive)
 })
 
-t.test('of a group some of whose containers are gone the others are killed', async t => {
+t.test('a group is killed if some of its containers are missing', async t => {
   const s = await scene({ program: forever })
   s.master.runGroup(KEEPS, podExecutor(), group('a', 'b'))
   await running(s, 'a', 'b')
@@ -287,7 +284,7 @@ t.test('of a queued group that is killed nothing runs, however slow the disk is'
   t.equal(s.processes.launched.length, 0)
 })
 
-t.test('a task of a group has the grace that its kill names', async t => {
+t.test('a task in a group gets the grace period of its kill request', async t => {
   const s = await scene({ program: () => ({ ignoresSigterm: true }) })
   s.master.runGroup(AWARE, podExecutor(), [command('a', 'x')])
   await running(s, 'a')
@@ -298,7 +295,7 @@ t.test('a task of a group has the grace that its kill names', async t => {
   t.equal(s.processes.alive, 0)
 })
 
-t.test('launchers forget how a task of a group ended as soon as that is on disk', async t => {
+t.test("launchers drop a group task's exit status once it is checkpointed", async t => {
   const s = await scene({ program: forever })
   s.master.runGroup(KEEPS, podExecutor(), group('on', 'ends'))
   await running(s, 'on', 'ends')
@@ -315,7 +312,7 @@ t.test('launchers forget how a task of a group ended as soon as that is on disk'
   t.ok(processOf(s, 'on').isAlive)
 })
 
-t.test('an empty group is nothing, and each task of a group knows its executor', async t => {
+t.test('an empty group is ignored, and each task of a group knows its executor', async t => {
   const s = await scene({ program: forever })
   s.master.runGroup(AWARE, podExecutor(), [])
   await s.world.advance(100)

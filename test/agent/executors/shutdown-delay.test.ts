@@ -38,7 +38,7 @@ async function tookUntilKilled(s: Scene): Promise<number> {
   return Math.round((s.world.clock.now() - startMs) / 500) / 2
 }
 
-t.test('TASK_KILLING comes at once, SIGTERM after the delay', async t => {
+t.test('TASK_KILLING is sent immediately, SIGTERM after the delay', async t => {
   const s = await running()
   kill(s)
   await s.world.advance(100)
@@ -53,7 +53,7 @@ t.test('the grace period begins after the delay', async t => {
   t.equal(await tookUntilKilled(s), 12)
 })
 
-t.test('whoever kills the task may name another delay', async t => {
+t.test('a kill request can override the delay', async t => {
   for (const [policy, took] of [
     [{ shutdown_delay: seconds(5) }, 5],
     [{ shutdown_delay: seconds(0) }, 0],
@@ -90,7 +90,7 @@ t.test('a task that is still being launched has no clients to wait for', async t
   t.ok((await tookUntilKilled(s)) < 2)
 })
 
-t.test('the next agent goes on where the one before was', async t => {
+t.test('the delay resumes after an agent restart', async t => {
   for (const [awayMs, took] of [
     [500, 2],
     [30_000, 31],

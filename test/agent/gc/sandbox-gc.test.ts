@@ -45,7 +45,7 @@ t.test('how long a sandbox is kept', t => {
   t.end()
 })
 
-t.test('what is as old as the future is kept for the whole delay', async t => {
+t.test('a sandbox with a future timestamp is kept for the full delay', async t => {
   const log = collectingLogger()
   const world = new World({ log })
   const disk = new FakeDisk()
@@ -59,7 +59,7 @@ t.test('what is as old as the future is kept for the whole delay', async t => {
   gc.end()
 })
 
-t.test('by age, the oldest first, and sooner on a full disk', async t => {
+t.test('removes the oldest sandboxes first, and sooner on a full disk', async t => {
   const log = collectingLogger()
   const world = new World({ log })
   const { clock } = world
@@ -104,7 +104,7 @@ t.test('by age, the oldest first, and sooner on a full disk', async t => {
   t.equal(disk.removed.length, 3)
 })
 
-t.test('an agent gives up sandboxes when all is said of them', async t => {
+t.test('a sandbox becomes garbage once all its updates are acknowledged', async t => {
   const disk = new FakeDisk()
   const world = new World({ log: collectingLogger() })
   const gc = new SandboxGc({ ...DEFAULT_GC, disk, clock: world.clock, log: collectingLogger() })
@@ -130,7 +130,7 @@ t.test('an agent gives up sandboxes when all is said of them', async t => {
   })
 })
 
-t.test('on a real disk', async t => {
+t.test('collects sandboxes on a real disk', async t => {
   const workDir = t.testdir({ outside: { kept: '' } })
   const runs = (agent: string, executor: string) =>
     `${workDir}/slaves/${agent}/frameworks/F/executors/${executor}/runs`
@@ -177,7 +177,7 @@ t.test('on a real disk', async t => {
   t.ok(existsSync(`${workDir}/outside/kept`), 'links are not followed')
 })
 
-t.test('old sandboxes are found on a disk that takes no new file', async t => {
+t.test('old sandboxes are found on a full disk', async t => {
   const workDir = t.testdir()
   const run = `${workDir}/slaves/S0/frameworks/F/executors/e/runs/r1`
   mkdirSync(run, { recursive: true })
@@ -186,7 +186,7 @@ t.test('old sandboxes are found on a disk that takes no new file', async t => {
   t.match(await new SystemGarbageDisk(workDir).find(), [{ path: run }])
 })
 
-t.test('what an agent that died was removing goes when the next one looks', async t => {
+t.test('a restarted agent completes interrupted removals', async t => {
   const workDir = t.testdir()
   const executors = (framework: string) => `${workDir}/slaves/S0/frameworks/${framework}/executors`
   // It died after the sandbox went, after the link, after runs, and after the executor.
@@ -204,7 +204,7 @@ t.test('what an agent that died was removing goes when the next one looks', asyn
   t.strictSame(readdirSync(`${executors('F')}/full/runs`).sort(), ['latest', 'r2'])
 })
 
-t.test('of checkpoints, what holds no run is abandoned', async t => {
+t.test('checkpoint directories without a run are abandoned', async t => {
   const workDir = t.testdir()
   const failed = (error: string): void => void t.fail(error)
   const disk = new SystemDisk(new Trash({ directory: `${workDir}/meta/trash`, rm: 'rm', failed }))
@@ -231,7 +231,7 @@ function collector(found: () => Promise<{ path: string; ageMs: number }[]>) {
   return { log, world, removed, gc: new SandboxGc({ ...settings, disk, clock: world.clock, log }) }
 }
 
-t.test('a sandbox goes at the look at which it is as old as it may be, and once', async t => {
+t.test('a sandbox is removed once, at the first sweep after it expires', async t => {
   const { gc, world, removed } = collector(async () => [{ path: '/found', ageMs: 2_000 }])
   await gc.begin(() => false)
   gc.ended('/ended')
@@ -251,7 +251,7 @@ t.test('a sandbox goes at the look at which it is as old as it may be, and once'
   )
 })
 
-t.test('a collector that cannot look for old sandboxes still removes new ones', async t => {
+t.test('new sandboxes are still removed if the initial scan fails', async t => {
   const { gc, world, removed, log } = collector(() => Promise.reject(new Error('no disk')))
   await gc.begin(() => false)
   gc.ended('/ended')
@@ -259,7 +259,7 @@ t.test('a collector that cannot look for old sandboxes still removes new ones', 
   t.strictSame([removed, log.messages('warn').length], [['/ended'], 1])
 })
 
-t.test('an agent begins its collector, and ends it with itself', async t => {
+t.test('the collector starts and stops with its agent', async t => {
   const { gc, world, removed } = collector(async () => [{ path: '/found', ageMs: 9_000 }])
   const s = await scene({ options: { gc } })
   await world.advance(1_500)

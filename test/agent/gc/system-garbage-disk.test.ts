@@ -4,7 +4,7 @@ import t from 'tap'
 import { SystemGarbageDisk } from '../../../src/agent/gc/system-garbage-disk.ts'
 import { existsSync, mkdirSync, readdirSync, symlinkSync, utimesSync } from 'node:fs'
 
-t.test('only the links to the latest run go with that run', async t => {
+t.test('removing a run removes only its "latest" symlinks', async t => {
   const workDir = t.testdir()
   const runs = `${workDir}/slaves/S0/frameworks/F/executors/e/runs`
   for (const run of ['r1', 'r2']) mkdirSync(`${runs}/${run}`, { recursive: true })
@@ -20,7 +20,7 @@ t.test('only the links to the latest run go with that run', async t => {
   t.strictSame(readdirSync(workDir), ['slaves'], 'looking leaves no file')
 })
 
-t.test('a sandbox that is gone already takes its empty directories along', async t => {
+t.test('empty parents of an already deleted sandbox are removed', async t => {
   const workDir = t.testdir()
   const executors = `${workDir}/slaves/S0/frameworks/F/executors`
   mkdirSync(executors, { recursive: true })
@@ -28,7 +28,7 @@ t.test('a sandbox that is gone already takes its empty directories along', async
   t.strictSame([existsSync(`${workDir}/slaves/S0`), existsSync(`${workDir}/slaves`)], [false, true])
 })
 
-t.test('sandboxes have an age on a disk that takes no new file', async t => {
+t.test('sandbox ages are computed on a full disk', async t => {
   const workDir = t.testdir()
   const run = `${workDir}/slaves/S0/frameworks/F/executors/e/runs/r1`
   mkdirSync(run, { recursive: true })

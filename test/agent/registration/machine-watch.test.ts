@@ -1,4 +1,4 @@
-// A machine that gets more or less memory and disk while its agent runs.
+// Changes of the host's memory and disk size while the agent runs.
 
 import t from 'tap'
 import { minutes } from '../../../src/base/duration.ts'
@@ -29,7 +29,7 @@ const offered = (s: Scene): string[] =>
       .join(';'),
   )
 
-t.test('a change of the machine counts when two looks in a row find it', async t => {
+t.test('a change takes effect after two consecutive polls see it', async t => {
   const { s } = await watched(...[100, 200, 300, 200, 200].map(mem => `cpus:9;mem:${mem};disk:9`))
   await s.world.advance(minutes(4.5))
   t.strictSame(offered(s), [])
@@ -41,7 +41,7 @@ t.test('a change of the machine counts when two looks in a row find it', async t
   t.equal(offered(s).length, 1)
 })
 
-t.test('amounts that tasks have stay until these end', async t => {
+t.test('resources in use remain until their tasks end', async t => {
   const { s } = await watched('cpus:4;mem:10;disk:5')
   s.master.run(AWARE, command('t1', 'sleep 300'))
   await s.world.advance(minutes(3))
@@ -51,7 +51,7 @@ t.test('amounts that tasks have stay until these end', async t => {
   t.strictSame(offered(s).slice(1), ['cpus:4;mem:10;disk:5'])
 })
 
-t.test('a machine that cannot be looked at is looked at again', async t => {
+t.test('a failed poll is retried', async t => {
   const { s, count } = await watched(new Error('no /proc'), 'cpus:4;mem:50;disk:9')
   await s.world.advance(minutes(1.5))
   t.strictSame(offered(s), [])

@@ -1,4 +1,4 @@
-// Whom an agent takes for its master, and what it makes of answers that come late, twice, or from others.
+// How an agent identifies its master, and handles late, duplicate and foreign responses.
 
 import t from 'tap'
 import type { Pid } from '../../../src/actors/pid.ts'
@@ -47,7 +47,7 @@ function stranger(s: Scene, address: `${string}:${number}`, id = 'master'): Fake
   return other
 }
 
-t.test('a request says all that the agent is', async t => {
+t.test('a registration request describes the agent completely', async t => {
   const domain = { fault_domain: { region: { name: 'r' }, zone: { name: 'z' } } }
   const s = await disconnected({ options: { machineMark: 'M', domain } })
   const { agent, process: _, agent_capabilities, ...rest } = s.master.registrations[0]!.request
@@ -67,7 +67,7 @@ t.test('a request says all that the agent is', async t => {
   t.ok(await isRegistered(s), 'the same domain is no change')
 })
 
-t.test('before its answer only a master at the same port is believed, and only one', async t => {
+t.test('before registration, only one master on the same port is trusted', async t => {
   const s = await unanswered()
   stranger(s, '10.0.0.7:5051').say.tell('registered', admitted('port'))
   stranger(s, '10.0.0.8:5050', 'other').say.tell('registered', admitted('name'))
@@ -91,7 +91,7 @@ t.test('an agent without an id runs nothing, and answers no ping', async t => {
   t.ok(s.log.messages('info').includes('ignored: the agent is not registered'))
 })
 
-t.test('only an answer of its master, with its own id, takes an agent back', async t => {
+t.test("reregistration needs a response from the master with the agent's id", async t => {
   const s = await disconnected()
   stranger(s, '10.0.0.7:5051').say.tell('reregistered', takenBack('S0'))
   stranger(s, '10.0.0.8:5051').say.tell('ping', { connected: true })
@@ -109,7 +109,7 @@ t.test('only an answer of its master, with its own id, takes an agent back', asy
   t.equal(s.log.messages('info').filter(text => text === 'back with the master').length, 1)
 })
 
-t.test('a second answer counts if it has the same id', async t => {
+t.test('a duplicate response is accepted if it has the same id', async t => {
   for (const [id, named] of [
     ['S0', 'R5'],
     ['S1', 'R0'],
@@ -127,7 +127,7 @@ t.test('a second answer counts if it has the same id', async t => {
   }
 })
 
-t.test('an agent that ends takes no answer and no task, and keeps its first reason', async t => {
+t.test('a terminating agent ignores responses and tasks, and keeps its first reason', async t => {
   const s = await scene({ program: () => ({ ignoresSigterm: true }) })
   s.master.run(AWARE, command('a', 'work'))
   await s.reaches('a', 'TASK_RUNNING')
@@ -143,7 +143,7 @@ t.test('an agent that ends takes no answer and no task, and keeps its first reas
   t.strictSame([s.shutdowns, s.master.reregistrations, s.master.of('b')], [['first'], [], []])
 })
 
-t.test('an agent that leaves without a master gives nothing back', async t => {
+t.test('an agent that shuts down without a master does not unregister', async t => {
   for (const s of [await unanswered(), await disconnected()]) {
     void unregisterAgent(s.agent, 'asked')
     await moment(s)
@@ -151,7 +151,7 @@ t.test('an agent that leaves without a master gives nothing back', async t => {
   }
 })
 
-t.test('a master that is reached has five seconds before the agent complains', async t => {
+t.test('the agent warns after five seconds without a response from a reachable master', async t => {
   const s = await scene()
   await s.world.advance(10_000)
   s.master.mode = 'silent'
@@ -166,7 +166,7 @@ t.test('a master that is reached has five seconds before the agent complains', a
   t.match(complaints()[0]?.fields, { master: MASTER, attempts, error: 'no answer' })
 })
 
-t.test('the silence of a master counts from its last ping, as long as it has said', async t => {
+t.test("the master's ping timeout counts from its last ping", async t => {
   const s = await unanswered()
   s.master.pings = false
   s.master.say.tell('registered', {
@@ -183,7 +183,7 @@ t.test('the silence of a master counts from its last ping, as long as it has sai
   t.ok(s.log.records.some(({ fields }) => fields['why'] === 'no ping from the master for 2 s'))
 })
 
-t.test('a task that is larger than a part makes no empty part', async t => {
+t.test('a task larger than a chunk produces no empty chunk', async t => {
   const identity = {
     agent: { hostname: 'h' },
     version: '',
@@ -195,7 +195,7 @@ t.test('a task that is larger than a part makes no empty part', async t => {
   t.equal(parts.length, 0)
 })
 
-t.test('the status of an operation is sent to a master that is back, at once', async t => {
+t.test('operation statuses are resent immediately when the master returns', async t => {
   const s = await scene()
   const reservations = [{ type: 'DYNAMIC' as const, role: 'conf' }]
   const resources = [{ name: 'cpus', type: 'SCALAR' as const, scalar: { value: 1 }, reservations }]
@@ -226,7 +226,7 @@ t.test('the status of an operation is sent to a master that is back, at once', a
   t.equal(s.master.operationStatuses.length, 3, 'it is repeated by one timer')
 })
 
-t.test('an agent says that it keeps limits only if it keeps both kinds', t => {
+t.test('an agent advertises limits only if it enforces both kinds', t => {
   const says = (...isolators: ('cgroups/cpu' | 'cgroups/mem')[]) =>
     agentCapabilities(new Set(isolators)).includes('TASK_RESOURCE_LIMITS')
   t.strictSame(
@@ -251,7 +251,7 @@ t.test('an agent that can launch nothing says so without waiting for a ping', as
   t.equal(next.unfit, 'no more processes')
 })
 
-t.test('an agent that ends looks at its machine no more', async t => {
+t.test('a terminating agent stops polling its host', async t => {
   let looks = 0
   const machineHas = async () => {
     looks++
@@ -266,7 +266,7 @@ t.test('an agent that ends looks at its machine no more', async t => {
   t.strictSame([looks, s.shutdowns], [1, []])
 })
 
-t.test('an agent that starts anew has its launchers end all that was left', async t => {
+t.test('a fresh agent has its launchers destroy leftover containers', async t => {
   const s = await scene()
   const asked = t.capture(s.processes, 'recover', async () => new Map())
   s.crashAgent()

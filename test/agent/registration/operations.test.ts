@@ -1,4 +1,4 @@
-// Reservations and volumes on an agent: the master has them made, tasks use them, and they outlive everything but their end.
+// Reservations and volumes on an agent: creation, use by tasks, persistence and destruction.
 
 import t from 'tap'
 import type { OfferOperation } from '../../../src/messages/operation.ts'
@@ -75,7 +75,7 @@ const disks = (resources: readonly Resource[] = []): (string | number | undefine
       disk?.persistence?.id ?? '',
     ])
 
-t.test('a volume is there for good: written down before it is told, and for any agent', async t => {
+t.test('a volume is persisted before it is reported, and survives a new agent id', async t => {
   const volumes = notedFiles()
   const s = await scene({ options: { volumes } })
   s.world.setClock(AGENT, DAY_MS)
@@ -114,7 +114,7 @@ t.test('a volume is there for good: written down before it is told, and for any 
   t.match(fresh.reserved_resources, { conf: { disk: 100 } }, 'with the same work directory')
 })
 
-t.test('/state shows what has just been asked for, but waits for no slow disk', async t => {
+t.test('/state shows pending operations but does not wait for a slow disk', async t => {
   const volumes = notedFiles()
   const s = await scene({ options: { volumes } })
   let release = () => {}
@@ -137,7 +137,7 @@ t.test('/state shows what has just been asked for, but waits for no slow disk', 
   t.equal((await late).status, 200)
 })
 
-t.test('a slow disk loses nothing, whatever else is written or said meanwhile', async t => {
+t.test('concurrent writes and messages lose nothing on a slow disk', async t => {
   const volumes = notedFiles()
   const s = await scene({ options: { volumes } })
   apply(s, RESERVE)
@@ -259,7 +259,7 @@ t.test('tasks wait for the volumes that they use, and get no others', async t =>
   }
 })
 
-t.test('tasks get no more of a reservation than there is, whatever came of it', async t => {
+t.test('tasks cannot use more than a reservation holds', async t => {
   const s = await scene({ program: () => ({ durationMs: 60_000, ignoresSigterm: true }) })
   apply(s, RESERVE)
   await s.world.advance(100)
@@ -288,7 +288,7 @@ t.test('tasks get no more of a reservation than there is, whatever came of it', 
   t.equal(s.processes.alive, 2, 'the master has taken back what a framework used that is gone')
 })
 
-t.test('what cannot be done changes nothing, and the master learns how it is', async t => {
+t.test('a failed operation changes nothing, and the master gets the actual resources', async t => {
   const volumes = notedFiles()
   const s = await scene({ options: { volumes } })
   apply(s, RESERVE)
@@ -341,7 +341,7 @@ t.test('a destroyed volume loses its data, also if the agent dies meanwhile', as
   t.equal(statesOf(s).at(-1), 'OPERATION_FINISHED')
 })
 
-t.test('an agent that has less than is reserved says what to do', async t => {
+t.test('an agent with fewer resources than are reserved explains the fix', async t => {
   const s = await scene()
   apply(s, RESERVE)
   await s.world.advance(100)
@@ -384,7 +384,7 @@ t.test('a whole disk may have another size after a restart of the machine', asyn
   t.strictSame(disks(s.master.reregistrations.at(-1)!.agent.resources), [[1000, 'conf', 'v1']])
 })
 
-t.test('people find the data of a volume in the sandbox, as long as the task has it', async t => {
+t.test('a volume is browsable in the sandbox while the task holds it', async t => {
   const s = await scene()
   apply(s, RESERVE, CREATE)
   s.master.run(AWARE, command('user', 'sleep 60', { resources: [volume('v1', 100)] }))

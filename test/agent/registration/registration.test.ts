@@ -14,7 +14,7 @@ import { AGENT, AWARE, command, custom, framework, MASTER, scene } from '../worl
 
 const AGENT_PID = `slave(1)@${AGENT}` as Pid
 
-t.test('it asks at once, and then ever less often, until it is answered', async t => {
+t.test('registration starts immediately and is retried with backoff', async t => {
   const s = await scene({ master: false })
   await s.world.advance(20_000)
   const complaints = (): string[] => s.log.messages('warn').filter(m => m.includes('still trying'))
@@ -53,7 +53,7 @@ t.test('the first attempts come quickly', async t => {
   t.ok(third - second >= 100 && third - second <= 310, `${third - second} ms`)
 })
 
-t.test('what it says of itself', async t => {
+t.test('the registration request describes the agent', async t => {
   const s = await scene()
   const state = JSON.parse((await s.get('/state')).body)
   t.match(state, {
@@ -76,7 +76,7 @@ t.test('what it says of itself', async t => {
   t.match(JSON.parse((await s.get('/version')).body), { version: '1.12.0' })
 })
 
-t.test('an answer to the process that ran here before is no answer', async t => {
+t.test('a response meant for the previous agent process is ignored', async t => {
   const s = await scene()
   s.world.crash(MASTER)
   await s.world.advance(1_000)
@@ -91,7 +91,7 @@ t.test('an answer to the process that ran here before is no answer', async t => 
   t.match([...names], [/./])
 })
 
-t.test('a new master is told all that runs, and what it believed besides is settled', async t => {
+t.test('a new master receives all running tasks, and differences are reconciled', async t => {
   const s = await scene({ program: ({ argv }) => (argv[2] === 'my-executor' ? {} : undefined) })
   const gone = framework('F9')
   s.master.run(AWARE, command('done', 'true'), command('long', 'sleep 100'), custom('waiting'))
@@ -147,7 +147,7 @@ t.test('a new master is told all that runs, and what it believed besides is sett
   await s.reaches('long', 'TASK_FINISHED')
 })
 
-t.test('what is more than one message holds is told in several, in order', async t => {
+t.test('a large reregistration is split into ordered messages', async t => {
   const identity = {
     agent: { hostname: 'h' },
     version: '',
@@ -176,7 +176,7 @@ t.test('what is more than one message holds is told in several, in order', async
   t.match(few, { parts: { length: 0 }, body: { parts: 0, frameworks: [AWARE] } })
 })
 
-t.test('asking again, it names the last answer that it had', async t => {
+t.test('a retry names the last response received', async t => {
   const s = await scene()
   s.master.say.tell('ping', { connected: false })
   await s.world.until(() => s.master.reregistrations.length === 1, 'it asks again')
@@ -195,7 +195,7 @@ t.test('asking again, it names the last answer that it had', async t => {
   )
 })
 
-t.test('each part is sent when the one before it was taken, else it begins again', async t => {
+t.test('each chunk waits for the previous one, and a failure restarts the sequence', async t => {
   const s = await scene()
   const large = { labels: [{ key: 'k', value: 'x'.repeat(640_000) }] }
   const tasks = ['a', 'b', 'c'].map(id => command(id, 'sleep 500', { labels: large }))
@@ -221,7 +221,7 @@ t.test('each part is sent when the one before it was taken, else it begins again
   )
 })
 
-t.test('while it asks, it does not answer that it is not known', async t => {
+t.test('a registering agent does not reply that it is unregistered', async t => {
   const s = await scene()
   await s.world.advance(100)
   s.master.mode = 'silent'
@@ -231,7 +231,7 @@ t.test('while it asks, it does not answer that it is not known', async t => {
   t.equal(s.master.pongs, pongs + 1)
 })
 
-t.test('silence and doubt make it register again', async t => {
+t.test('a silent master or a doubtful registration triggers reregistration', async t => {
   const s = await scene()
   const { master } = s
   master.pings = false
@@ -310,28 +310,25 @@ t.test('only the master is obeyed', async t => {
   t.match(JSON.parse((await s.get('/state')).body), { id: 'S0' })
 })
 
-t.test(
-  'a master that goes by another name than the one given is the master all the same',
-  async t => {
-    const s = await scene({ options: { masters: ['localhost:5050'] }, master: false })
-    const { world } = s
-    const master = new FakeMaster()
-    new Runtime({
-      address: MASTER,
-      transport: world.network.transport('localhost:5050'),
-      clock: world.clock,
-      random: world.random,
-      log: silentLogger,
-    }).spawn(master, 'master')
-    await world.until(() => s.log.messages('info').includes('registered with the master'), 'in')
-    s.master = master
-    master.run(AWARE, command('t1', 'true'))
-    await s.reaches('t1', 'TASK_FINISHED')
-    t.equal(master.registrations.length, 1)
-  },
-)
+t.test('accepts a master that uses another name than the configured one', async t => {
+  const s = await scene({ options: { masters: ['localhost:5050'] }, master: false })
+  const { world } = s
+  const master = new FakeMaster()
+  new Runtime({
+    address: MASTER,
+    transport: world.network.transport('localhost:5050'),
+    clock: world.clock,
+    random: world.random,
+    log: silentLogger,
+  }).spawn(master, 'master')
+  await world.until(() => s.log.messages('info').includes('registered with the master'), 'in')
+  s.master = master
+  master.run(AWARE, command('t1', 'true'))
+  await s.reaches('t1', 'TASK_FINISHED')
+  t.equal(master.registrations.length, 1)
+})
 
-t.test('told to shut down, it ends all it runs and says so', async t => {
+t.test('on shutdown the agent kills all tasks and reports it', async t => {
   const s = await scene({ program: () => ({ ignoresSigterm: true }) })
   s.master.run(AWARE, command('t1', 'x'))
   await s.reaches('t1', 'TASK_RUNNING')
@@ -344,7 +341,7 @@ t.test('told to shut down, it ends all it runs and says so', async t => {
   t.notOk(s.agent.actors.includes('slave(1)'))
 })
 
-t.test('an agent that leaves for good gives its id back', async t => {
+t.test('an agent that leaves permanently unregisters', async t => {
   const s = await scene()
   s.master.run(AWARE, command('t1', 'sleep 100'))
   await s.reaches('t1', 'TASK_RUNNING')
@@ -357,7 +354,7 @@ t.test('an agent that leaves for good gives its id back', async t => {
   await unregisterAgent(s.agent, 'twice')
 })
 
-t.test('a refusal may be the first word of a master that goes by another name', async t => {
+t.test('accepts a refusal as the first message of a master with another name', async t => {
   const s = await scene({ options: { masters: ['localhost:5050'] }, master: false })
   const { world } = s
   const master = new FakeMaster()
@@ -385,7 +382,7 @@ t.test('an agent that is refused before it registered ends as well', async t => 
   t.strictSame(s.shutdowns, ['no'])
 })
 
-t.test('a long --registration_backoff_factor is kept to', async t => {
+t.test('a long --registration_backoff_factor is respected', async t => {
   const settings = { ...DEFAULT_SETTINGS, registrationBackoffMs: 100_000 }
   const s = await scene({ master: false, options: { settings } })
   const master = s.startMaster()

@@ -1,4 +1,4 @@
-// An agent's registration: the whole of its requests, and its way from one leading master to the next.
+// Registration requests, and following a change of the leading master.
 
 import t from 'tap'
 import { Actor } from '../../../src/actors/actor.ts'
@@ -26,7 +26,7 @@ const connection = { total_ping_timeout_seconds: 75 }
 const isBack = (s: Scene) =>
   s.world.until(() => s.master.reregistrations.length > 0, 'the agent asks again', 30_000)
 
-t.test('the whole of the first request, and of one to be registered again', async t => {
+t.test('the complete registration and reregistration requests', async t => {
   const domain = { fault_domain: { region: { name: 'r' }, zone: { name: 'z' } } }
   const s = await scene({
     program: ({ argv }) => (argv[2] === 'my-executor' ? {} : undefined),
@@ -126,7 +126,7 @@ t.test('a master answers when another one seems to lead', async () => {
   await s.reaches('t1', 'TASK_FINISHED')
 })
 
-t.test('another master leads', async t => {
+t.test('the agent follows a new leader', async t => {
   const { s, first, second, appoint } = await withTwoMasters()
   await s.world.until(() => first.registrations.length > 0, 'it is registered', 30_000)
   s.master = first
@@ -137,7 +137,7 @@ t.test('another master leads', async t => {
   await s.world.advance(1_000)
   const why = 'disconnected from the master; registering again'
   t.match(s.log.records.find(({ message }) => message === why)?.fields, {
-    why: 'another master leads',
+    why: 'the agent follows a new leader',
   })
   first.kill(AWARE, 't1')
   first.say.tell('shutdown', { message: 'die' })
@@ -180,7 +180,7 @@ t.test('answers that are not for this agent, or come late, change nothing', asyn
   t.equal(s.master.reregistrations.length, asked)
 })
 
-t.test('an agent that ends takes no orders, and asks no more', async t => {
+t.test('a terminating agent ignores commands and stops registering', async t => {
   const s = await scene({ program: () => ({ ignoresSigterm: true }) })
   s.master.run(AWARE, command('t1', 'x'))
   await s.reaches('t1', 'TASK_RUNNING')
@@ -199,7 +199,7 @@ t.test('an agent that ends takes no orders, and asks no more', async t => {
   t.strictSame(s.master.states('t2'), [])
 })
 
-t.test('a master is given up after as long a silence as it names', async t => {
+t.test('a master is considered lost after the timeout that it announced', async t => {
   const s = await scene()
   s.master.pings = false
   s.master.say.tell('reregistered', {

@@ -1,4 +1,4 @@
-// The agent's books: frameworks, executors and tasks that are here, and those that have ended and are remembered.
+// The agent's state: active and completed frameworks, executors and tasks.
 
 import t from 'tap'
 import { completedTasks } from '../../../src/agent/api/completed-tasks.ts'
@@ -78,7 +78,7 @@ t.test('the latest executors and frameworks that have ended are remembered', t =
   t.end()
 })
 
-t.test('a new master is told of tasks that have ended, the latest first, in parts', t => {
+t.test('a new master receives completed tasks in chunks, newest first', t => {
   const { state, add } = books(9)
   const task = (id: string, of: string, timestamp: number, name = ''): Task => ({
     ...taskRecord({ ...command(id, 'x'), name }, framework(of)),

@@ -14,7 +14,7 @@ async function metricsOf(s: Scene): Promise<Record<string, number>> {
 
 const TOTAL = { registered: 1, cpus_total: 4, mem_total: 4096, disk_total: 10_000 }
 
-t.test('what the agent counts and has', async t => {
+t.test("reports the agent's counters and gauges", async t => {
   const s = await scene()
   t.strictSame(await metricsOf(s), TOTAL)
   s.master.run(AWARE, command('t1', 'echo hi; sleep 2'))
@@ -89,7 +89,7 @@ t.test('executors and tasks that are starting or ending', async t => {
   t.match(await metricsOf(s), { valid_framework_messages: 1, invalid_framework_messages: 1 })
 })
 
-t.test('tasks and executors that have ended, by the way they did', async t => {
+t.test('counts terminated tasks and executors by outcome', async t => {
   const s = await scene()
   const old = { ...framework('F2'), checkpoint: true }
   s.master.run(AWARE, command('wrong', 'exit 3'), command('killed', 'sleep 1000'))

@@ -155,25 +155,22 @@ t.test('a task that reports for years does not fill the memory', async t => {
   t.equal(stream.acknowledge('u0'), 'unexpected', 'forgotten')
 })
 
-t.test(
-  'a scheduler that is long away hears the latest of a talkative task, and its end',
-  async t => {
-    const stream = new StatusUpdateStream('F1', 't1')
-    for (let i = 0; i < 3 * MAX_WAITING; i++) stream.update(update(`u${i}`, 'TASK_RUNNING'))
-    stream.update(update('end', 'TASK_FINISHED'))
-    const heard: string[] = []
-    for (let head = stream.head; head; head = stream.head) {
-      heard.push(head.uuid)
-      stream.acknowledge(head.uuid)
-    }
-    t.equal(heard.length, MAX_WAITING)
-    t.equal(heard[0], 'u0', 'the one in flight stays')
-    t.equal(heard[1], `u${2 * MAX_WAITING + 2}`)
-    t.equal(heard.at(-1), 'end')
-  },
-)
+t.test("an absent scheduler later gets a task's latest and terminal updates", async t => {
+  const stream = new StatusUpdateStream('F1', 't1')
+  for (let i = 0; i < 3 * MAX_WAITING; i++) stream.update(update(`u${i}`, 'TASK_RUNNING'))
+  stream.update(update('end', 'TASK_FINISHED'))
+  const heard: string[] = []
+  for (let head = stream.head; head; head = stream.head) {
+    heard.push(head.uuid)
+    stream.acknowledge(head.uuid)
+  }
+  t.equal(heard.length, MAX_WAITING)
+  t.equal(heard[0], 'u0', 'the one in flight stays')
+  t.equal(heard[1], `u${2 * MAX_WAITING + 2}`)
+  t.equal(heard.at(-1), 'end')
+})
 
-t.test('the history of a task has an end', async t => {
+t.test("a task's status history is bounded", async t => {
   const task = taskRecord(command('t1', 'true'), AWARE)
   const said = (state: TaskState, timestamp: number) =>
     applyStatus(task, { task_id: { value: 't1' }, state, timestamp })
@@ -184,7 +181,7 @@ t.test('the history of a task has an end', async t => {
   t.match(task.statuses!.at(-1), { state: 'TASK_FINISHED' })
 })
 
-t.test('what is too much in a status is left out of it, for the state must arrive', async t => {
+t.test('an oversized status is trimmed so that its state still arrives', async t => {
   const status = {
     task_id: { value: 't1' },
     state: 'TASK_FAILED' as const,
@@ -211,7 +208,7 @@ t.test('what is too much in a status is left out of it, for the state must arriv
   })
 })
 
-t.test('an update is sent again, ever less often, until it is acknowledged', async t => {
+t.test('an update is retried with backoff until it is acknowledged', async t => {
   const s = await scene()
   s.master.acknowledges = false
   s.master.run(AWARE, command('t1', 'sleep 1'))
@@ -253,7 +250,7 @@ t.test('a wrong acknowledgement changes nothing', async t => {
   t.strictSame(s.master.states('t1'), ['TASK_STARTING', 'TASK_RUNNING'])
 })
 
-t.test('nothing is sent while there is no master, and all at once when there is', async t => {
+t.test('updates are held without a master and sent immediately when there is one', async t => {
   const s = await scene()
   s.master.acknowledges = false
   s.master.run(AWARE, command('a', 'sleep 1'), command('b', 'sleep 1'))
@@ -266,7 +263,7 @@ t.test('nothing is sent while there is no master, and all at once when there is'
   t.ok(master.updateTimes.at(-1)! - master.updateTimes[0]! < 100)
 })
 
-t.test('a scheduler that comes back hears at once what was sent while it was away', async t => {
+t.test('a returning scheduler immediately gets the updates that it missed', async t => {
   const s = await scene()
   s.master.acknowledges = false
   s.master.run(AWARE, command('t1', 'sleep 1'))

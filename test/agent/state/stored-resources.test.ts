@@ -71,7 +71,7 @@ t.test("stored reservations and volumes are a part of the machine's resources", 
   t.end()
 })
 
-t.test('a whole disk is taken whole, whatever its size is now', t => {
+t.test('an indivisible disk is taken entirely, whatever its current size', t => {
   const base = of(disk(90, mount('/a')), disk(70, mount('/b')))
   const stored = volume('v', 100, mount('/a'))
   const { total, missing } = overlay(base, of(stored))
@@ -132,40 +132,37 @@ const operation = (uuid: string): Operation => ({
   uuid: { value: uuid },
 })
 
-t.test(
-  'the record has the outcome that is being written down, and the books do not have it yet',
-  t => {
-    const cpus = reserved('cpus', 1)
-    const stored = new StoredResources({ resources: [cpus], operations: [operation('a')] })
-    stored.settle()
-    const before = { resources: [cpus], operations: [operation('a')], removing: [], origins: [] }
-    t.strictSame(stored.record(), before)
-    const origins = [{ made_ms: 1, resource: cpus }] as never
-    const after = {
-      resources: [reserved('mem', 5)],
-      removing: [volume('v', 1)],
-      origins,
-      operations: [operation('a'), operation('b')],
-    }
-    stored.arrived.set('b', operation('b'))
-    stored.coming = { ...after, resources: of(...after.resources), operation: operation('b') }
-    t.strictSame(stored.record(), after)
-    t.ok(stored.resources.equals(of(cpus)))
-    stored.settle()
-    t.strictSame(stored.record(), after)
-    t.strictSame([stored.coming, stored.arrived.size], [undefined, 0])
-    t.strictSame(new StoredResources(after).record(), after, 'the next agent has the same')
-    t.strictSame(new StoredResources().record(), {
-      resources: [],
-      operations: [],
-      removing: [],
-      origins: [],
-    })
-    t.end()
-  },
-)
+t.test('the checkpoint includes a pending result before the in-memory state does', t => {
+  const cpus = reserved('cpus', 1)
+  const stored = new StoredResources({ resources: [cpus], operations: [operation('a')] })
+  stored.settle()
+  const before = { resources: [cpus], operations: [operation('a')], removing: [], origins: [] }
+  t.strictSame(stored.record(), before)
+  const origins = [{ made_ms: 1, resource: cpus }] as never
+  const after = {
+    resources: [reserved('mem', 5)],
+    removing: [volume('v', 1)],
+    origins,
+    operations: [operation('a'), operation('b')],
+  }
+  stored.arrived.set('b', operation('b'))
+  stored.coming = { ...after, resources: of(...after.resources), operation: operation('b') }
+  t.strictSame(stored.record(), after)
+  t.ok(stored.resources.equals(of(cpus)))
+  stored.settle()
+  t.strictSame(stored.record(), after)
+  t.strictSame([stored.coming, stored.arrived.size], [undefined, 0])
+  t.strictSame(new StoredResources(after).record(), after, 'the next agent has the same')
+  t.strictSame(new StoredResources().record(), {
+    resources: [],
+    operations: [],
+    removing: [],
+    origins: [],
+  })
+  t.end()
+})
 
-t.test('volumes that an agent can keep, and where', t => {
+t.test('validates volumes and resolves their paths', t => {
   const path = (root?: string): DiskSource => ({ type: 'PATH', ...(root && { path: { root } }) })
   const cases: [Resource, string | undefined, string?][] = [
     [volume('v', 1), undefined, '/w/volumes/roles/db/v'],
@@ -235,7 +232,7 @@ t.test(
   },
 )
 
-t.test('data that an earlier agent began to delete goes, and lost data is named', async t => {
+t.test('interrupted deletions are completed, and lost data is reported', async t => {
   const log = collectingLogger()
   const removed: string[] = []
   const volumes: VolumeFiles = {

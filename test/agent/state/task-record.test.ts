@@ -17,7 +17,7 @@ const labels = { labels: [{ key: 'a', value: 'b' }] }
 const discovery = { visibility: 'CLUSTER' as const, name: 'web' }
 const secret = { type: 'VALUE' as const, value: { data: 'eA==' } }
 
-t.test('a record has all that others may know of a task', t => {
+t.test('a task record has all public fields of its task', t => {
   const kept = {
     labels,
     discovery,

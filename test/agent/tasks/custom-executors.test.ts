@@ -127,7 +127,7 @@ t.test('an executor subscribes, gets its tasks in order, and reports', async t =
   t.ok(s.process.isAlive, 'an executor without tasks lives on')
 })
 
-t.test('calls that are not in order are not taken', async t => {
+t.test('invalid executor calls are rejected', async t => {
   const s = await play()
   s.master.run(AWARE, custom('a'))
   const executor = await s.connect()
@@ -237,7 +237,7 @@ t.test('a task does not end for the reason of an earlier one with its id', async
   await s.world.stop()
 })
 
-t.test('updates of tasks that never were are dropped, and complained of now and then', async t => {
+t.test('updates of unknown tasks are dropped with a rate-limited warning', async t => {
   const s = await play()
   s.master.acknowledges = false
   s.master.run(AWARE, custom('a'))
@@ -284,7 +284,7 @@ t.test('an executor that is lost takes its tasks with it', async t => {
   t.equal(JSON.parse((await s.get('/state')).body).frameworks[0].completed_executors.length, 1)
 })
 
-t.test('of executors that have ended the last ones are known', async t => {
+t.test('only the most recent completed executors are retained', async t => {
   const settings = { ...DEFAULT_SETTINGS, maxCompletedExecutors: 2 }
   const s = await scene({ options: { settings } })
   for (const id of ['a', 'b', 'c']) {
@@ -298,7 +298,7 @@ t.test('of executors that have ended the last ones are known', async t => {
   t.strictSame(known.map((executor: { id: string }) => executor.id).sort(), ['b', 'c'])
 })
 
-t.test('an executor that ends well is reported, and its last words are heard first', async t => {
+t.test('a clean executor exit is reported after its final updates', async t => {
   const s = await play()
   s.master.run(AWARE, custom('a'))
   const executor = await s.connect()
@@ -324,24 +324,21 @@ t.test('an executor that does not subscribe is killed', async t => {
   t.match(s.master.exits, [{ status: 9 }])
 })
 
-t.test(
-  'an executor that subscribes twice, for the answer took long, loses no task by that',
-  async t => {
-    const s = await play()
-    s.world.network.latencyMs = [50, 50]
-    s.master.run(AWARE, custom('a'))
-    // Its first SUBSCRIBE and the second both leave before the task arrives.
-    const connecting = s.connect()
-    await s.world.until(() => s.runtime?.actors.length === 1, 'the executor runs')
-    s.executor.call({ type: 'SUBSCRIBE', subscribe: {} })
-    const executor = await connecting
-    await s.world.advance(1_000)
-    t.strictSame(executor.seen, ['SUBSCRIBED', 'LAUNCH', 'SUBSCRIBED'])
-    t.equal(s.master.last('a'), undefined, 'nothing was said of it')
-    executor.update('a', 'TASK_FINISHED')
-    await s.reaches('a', 'TASK_FINISHED')
-  },
-)
+t.test('subscribing twice after a slow response loses no task', async t => {
+  const s = await play()
+  s.world.network.latencyMs = [50, 50]
+  s.master.run(AWARE, custom('a'))
+  // Its first SUBSCRIBE and the second both leave before the task arrives.
+  const connecting = s.connect()
+  await s.world.until(() => s.runtime?.actors.length === 1, 'the executor runs')
+  s.executor.call({ type: 'SUBSCRIBE', subscribe: {} })
+  const executor = await connecting
+  await s.world.advance(1_000)
+  t.strictSame(executor.seen, ['SUBSCRIBED', 'LAUNCH', 'SUBSCRIBED'])
+  t.equal(s.master.last('a'), undefined, 'nothing was said of it')
+  executor.update('a', 'TASK_FINISHED')
+  await s.reaches('a', 'TASK_FINISHED')
+})
 
 t.test('an executor whose connection breaks may come back, with its tasks', async t => {
   const s = await play()
@@ -372,7 +369,7 @@ t.test('an executor whose connection breaks may come back, with its tasks', asyn
   t.notOk(s.process.isAlive)
 })
 
-t.test('one that has nothing to do may come back, too', async t => {
+t.test('an idle executor may reconnect too', async t => {
   const s = await play()
   s.master.run(AWARE, custom('a'))
   const executor = await s.connect()
@@ -388,7 +385,7 @@ t.test('one that has nothing to do may come back, too', async t => {
   t.ok(s.process.isAlive)
 })
 
-t.test('one that comes back without its only task is sent away', async t => {
+t.test('an executor that reconnects without its only task is shut down', async t => {
   const s = await play()
   s.master.run(AWARE, custom('a'))
   const executor = await s.connect()
@@ -400,7 +397,7 @@ t.test('one that comes back without its only task is sent away', async t => {
   t.strictSame(back.seen, ['SHUTDOWN'])
 })
 
-t.test('one that comes back without its task gets the one that waited', async t => {
+t.test('an executor that reconnects without its task gets the queued one', async t => {
   const s = await play()
   s.master.run(AWARE, custom('a'))
   const executor = await s.connect()
@@ -415,7 +412,7 @@ t.test('one that comes back without its task gets the one that waited', async t 
   t.strictSame(back.seen, ['SUBSCRIBED', 'LAUNCH'])
 })
 
-t.test('but not before it is on disk that its task is lost', async t => {
+t.test('the queued task waits until the lost task is checkpointed', async t => {
   const s = await play()
   s.master.run({ ...AWARE, checkpoint: true }, custom('a'))
   const executor = await s.connect()
@@ -532,7 +529,7 @@ const SHUTDOWN = {
   executor_id: { value: 'ex' },
 }
 
-t.test('an executor that cannot be asked to end is killed at once', async t => {
+t.test('an executor that cannot receive a shutdown is killed immediately', async t => {
   const s = await play()
   s.master.run(AWARE, custom('a'))
   const executor = await s.connect()
@@ -544,7 +541,7 @@ t.test('an executor that cannot be asked to end is killed at once', async t => {
   t.notOk(s.process.isAlive)
 })
 
-t.test('who ends an executor that has ended already does not keep it on the books', async t => {
+t.test("shutting down a terminated executor does not keep it in the agent's state", async t => {
   const s = await play()
   s.master.acknowledges = false
   s.master.run(AWARE, custom('a'))
@@ -594,7 +591,7 @@ t.test('an executor is started only for a task with which the master has counted
   })
 })
 
-t.test('a refused task gives its executor back', async t => {
+t.test('a rejected task releases its executor', async t => {
   const s = await play()
   s.master.run(framework('F4'), custom('a', 'ex4', { container: { type: 'DOCKER' } }))
   await s.reaches('a', 'TASK_FAILED')
@@ -689,7 +686,7 @@ t.test('tasks for an executor that ends, or has ended, are dropped', async t => 
   t.equal(s.master.exits.length, 2)
 })
 
-t.test("what an executor says of its container goes before the agent's words", async t => {
+t.test("an executor's container status takes precedence over the agent's", async t => {
   const s = await play()
   s.master.run(AWARE, custom('a'))
   const executor = await s.connect()

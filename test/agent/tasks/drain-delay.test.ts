@@ -46,7 +46,7 @@ t.test('the notice keeps health and addresses, and the kill follows after the de
   t.equal(await stateAfter(s, 2_000), 'TASK_KILLING')
 })
 
-t.test('a task that does not run yet is killed at once', async t => {
+t.test('a task that is not running yet is killed immediately', async t => {
   const s = await scene({ program: () => ({}), launchMs: 500 })
   s.master.run(OWNER, command('a', 'x', { kill_policy }))
   await s.world.advance(100)

@@ -1,4 +1,4 @@
-// An operator wants the agent empty.
+// Draining an agent.
 
 import t from 'tap'
 import type { DrainConfig } from '../../../src/messages/agent.ts'
@@ -28,32 +28,27 @@ async function running(s: Scene, info: FrameworkInfo, ...ids: string[]): Promise
   for (const id of ids) await s.reaches(id, 'TASK_RUNNING')
 }
 
-t.test(
-  'all that runs is killed, and says why; nothing new runs until the agent is back',
-  async t => {
-    const s = await scene({ program: forever })
-    await running(s, AWARE, 'a')
-    drain(s, {})
-    await s.reaches('a', 'TASK_KILLED')
-    t.match(s.master.last('a'), { reason: 'REASON_AGENT_DRAINING' })
-    s.master.run(AWARE, command('b', 'x'))
-    await s.reaches('b', 'TASK_DROPPED')
-    t.match(s.master.last('b'), { reason: 'REASON_AGENT_DRAINING', message: /already draining/ })
-    drain(s)
-    await s.world.advance(100)
-    await running(s, AWARE, 'c')
-    s.master.kill(AWARE, 'c')
-    await s.reaches('c', 'TASK_KILLED')
-    t.equal(s.master.last('c')?.reason, undefined)
-    const said = s.log
-      .messages('info')
-      .filter(text => /^(told to drain|back in service)$/.test(text))
-    t.same(said, ['told to drain', 'back in service'])
-  },
-)
+t.test('a drain kills all tasks with a reason, and blocks launches until reactivation', async t => {
+  const s = await scene({ program: forever })
+  await running(s, AWARE, 'a')
+  drain(s, {})
+  await s.reaches('a', 'TASK_KILLED')
+  t.match(s.master.last('a'), { reason: 'REASON_AGENT_DRAINING' })
+  s.master.run(AWARE, command('b', 'x'))
+  await s.reaches('b', 'TASK_DROPPED')
+  t.match(s.master.last('b'), { reason: 'REASON_AGENT_DRAINING', message: /already draining/ })
+  drain(s)
+  await s.world.advance(100)
+  await running(s, AWARE, 'c')
+  s.master.kill(AWARE, 'c')
+  await s.reaches('c', 'TASK_KILLED')
+  t.equal(s.master.last('c')?.reason, undefined)
+  const said = s.log.messages('info').filter(text => /^(told to drain|back in service)$/.test(text))
+  t.same(said, ['told to drain', 'back in service'])
+})
 
 t.test(
-  'a task on an agent that does not come back is gone, if its scheduler knows that word',
+  'a task on an agent marked gone gets the gone state if its framework supports it',
   async t => {
     const s = await scene({ program: forever })
     const killing = framework('F3', 'PARTITION_AWARE', 'TASK_KILLING_STATE')

@@ -1,4 +1,5 @@
-// An agent that can launch nothing is not offered, and comes back by itself. Wrong tasks do not take it out.
+// An agent that cannot launch containers is not offered, and recovers automatically. Invalid tasks
+// do not mark it unhealthy.
 
 import t from 'tap'
 import { AWARE, command, type Scene, scene, type SceneOptions } from '../world.ts'
@@ -6,7 +7,7 @@ import { AWARE, command, type Scene, scene, type SceneOptions } from '../world.t
 const launches = (s: Scene): number => s.processes.launched.length
 const options = { triesLaunches: true }
 
-t.test('a task that cannot be launched does not make the agent unfit', async t => {
+t.test('a task that cannot be launched does not make the agent unhealthy', async t => {
   const s = await scene({ options })
   s.processes.failure = new Error('there is no such image')
   s.master.run(AWARE, command('wrong', 'true'))
@@ -36,7 +37,7 @@ t.test('an agent that can launch nothing says so until it can', async t => {
   await s.reaches('d', 'TASK_FINISHED')
 })
 
-t.test('many wrong tasks cost few attempts', async t => {
+t.test('many invalid tasks trigger few probes', async t => {
   const s = await scene({ options })
   const launch = s.processes.launch.bind(s.processes)
   let attempts = 0
@@ -72,7 +73,7 @@ t.test('an agent whose containers hang, or fail by themselves, says so', async t
   }
 })
 
-t.test('an agent that stays unfit tries less and less often', async t => {
+t.test('an unhealthy agent retries with backoff', async t => {
   const s = await scene({ options })
   const attempts: number[] = []
   s.processes.launch = spec => {

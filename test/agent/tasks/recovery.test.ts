@@ -1,4 +1,4 @@
-// The agent's process dies and another one takes its place.
+// Recovery after the agent's process is restarted.
 
 import t from 'tap'
 import { toLine } from '../../../src/agent/checkpoint/lines.ts'
@@ -33,7 +33,7 @@ const processOf = (s: Scene, id: string): VirtualProcess =>
 const metaOf = (s: Scene): string[] =>
   [...s.checkpoints.files.keys()].filter(path => path.includes('/frameworks/'))
 
-t.test('a command goes on without its agent, and its true end is told', async t => {
+t.test('a command survives an agent restart, and its real exit is reported', async t => {
   const s = await scene({ program: forever })
   s.master.run(
     KEEPS,
@@ -62,20 +62,17 @@ t.test('a command goes on without its agent, and its true end is told', async t 
   t.same(metaOf(s), [], 'nothing is left to be remembered')
 })
 
-t.test(
-  'a command of which nothing was told when the agent died is told of from its start',
-  async t => {
-    const s = await scene({ program: forever })
-    s.master.run(KEEPS, command('a', 'forever'))
-    await s.world.until(() => s.processes.launched.length === 1, 'it is launched')
-    s.crashAgent()
-    for (const path of metaOf(s)) if (path.endsWith('.updates')) s.checkpoints.files.delete(path)
-    const told = s.master.states('a').length
-    await s.restartAgent()
-    await s.world.until(() => s.master.of('a').length > told + 1, 'it is told of')
-    t.same(s.master.states('a').slice(told), ['TASK_STARTING', 'TASK_RUNNING'])
-  },
-)
+t.test('a command with no updates before the restart is reported from its start', async t => {
+  const s = await scene({ program: forever })
+  s.master.run(KEEPS, command('a', 'forever'))
+  await s.world.until(() => s.processes.launched.length === 1, 'it is launched')
+  s.crashAgent()
+  for (const path of metaOf(s)) if (path.endsWith('.updates')) s.checkpoints.files.delete(path)
+  const told = s.master.states('a').length
+  await s.restartAgent()
+  await s.world.until(() => s.master.of('a').length > told + 1, 'it is told of')
+  t.same(s.master.states('a').slice(told), ['TASK_STARTING', 'TASK_RUNNING'])
+})
 
 t.test('a framework that does not checkpoint loses its tasks with the agent', async t => {
   const s = await scene({ program: forever })
@@ -109,7 +106,7 @@ t.test('an update that nobody acknowledged is sent again, the same one', async t
   t.same(metaOf(s), [])
 })
 
-t.test('what was asked to end is known to have been killed', async t => {
+t.test('a task being killed before the restart is reported as killed', async t => {
   const s = await scene({ program: () => ({ ignoresSigterm: true }) })
   s.master.run(KEEPS, command('a', 'x'), command('b', 'x'))
   await running(s, 'a', 'b')
@@ -128,7 +125,7 @@ t.test('what was asked to end is known to have been killed', async t => {
   t.ok(processOf(s, 'a').signals.includes('SIGKILL'))
 })
 
-t.test('a command is asked to end when that is on disk, and no sooner', async t => {
+t.test('a command is signalled only after its kill is checkpointed', async t => {
   const s = await scene({ program: forever })
   s.master.run(KEEPS, command('a', 'forever'))
   await running(s, 'a')
@@ -152,7 +149,7 @@ t.test('a kill that comes before an executor is back reaches it', async () => {
   await s.reaches('a', 'TASK_KILLED')
 })
 
-t.test('the time that a command may take goes on', async t => {
+t.test('the completion time keeps counting across a restart', async t => {
   const s = await scene({ program: forever })
   const limit = { max_completion_time: { nanoseconds: 60e9 } }
   s.master.run(KEEPS, command('a', 'forever', limit))
@@ -170,7 +167,7 @@ t.test('the time that a command may take goes on', async t => {
   })
 })
 
-t.test('what was written down and never launched is dropped', async t => {
+t.test('a task that was checkpointed but never launched is dropped', async t => {
   for (const [info, state] of [
     [KEEPS, 'TASK_DROPPED'],
     [{ ...framework('F3'), checkpoint: true }, 'TASK_LOST'],
@@ -188,7 +185,7 @@ t.test('what was written down and never launched is dropped', async t => {
   }
 })
 
-t.test('what ran when the machine was restarted is gone', async t => {
+t.test('tasks that ran before a reboot are gone', async t => {
   const s = await scene({ program: forever })
   s.master.run(KEEPS, command('a', 'forever'))
   await running(s, 'a')
@@ -223,7 +220,7 @@ t.test('nothing is sent before it is on disk, and a full disk loses nothing', as
   t.match(s.master.last('a'), { state: 'TASK_FAILED', message: 'Command exited with status 3' })
 })
 
-t.test('an end that comes before its task is on disk is not sent before it either', async t => {
+t.test('a terminal update is not sent before its task is checkpointed', async t => {
   const s = await scene({ program: forever })
   s.master.acknowledges = false
   let release: () => void = () => {}
@@ -256,7 +253,7 @@ t.test('a line that a crash cut in half is written anew', async () => {
   await s.reaches('a', 'TASK_FINISHED')
 })
 
-t.test('what an agent began to write down when it died is cleared away', async t => {
+t.test('partial checkpoints are removed', async t => {
   const s = await scene({ program: forever })
   s.master.run(KEEPS, command('a', 'forever'))
   await running(s, 'a')
@@ -271,7 +268,7 @@ t.test('what an agent began to write down when it died is cleared away', async t
   t.equal(s.master.last('a')?.state, 'TASK_RUNNING')
 })
 
-t.test('what a framework says of itself meanwhile is known to the next agent', async t => {
+t.test('framework info updates survive a restart', async t => {
   const s = await scene({ program: forever })
   s.master.run(KEEPS, command('a', 'forever'))
   await running(s, 'a')
@@ -286,7 +283,7 @@ t.test('what a framework says of itself meanwhile is known to the next agent', a
   t.match(s.master.reregistrations[0]?.frameworks, [{ name: 'renamed' }])
 })
 
-t.test('an agent that cannot read who it is does not guess', async t => {
+t.test('an agent that cannot read its identity does not guess it', async t => {
   const s = await scene({ program: forever })
   s.crashAgent()
   const path = [...s.checkpoints.files.keys()].find(file => file.endsWith('/slave.info'))!
@@ -309,7 +306,7 @@ t.test('an agent that cannot read who it is does not guess', async t => {
   await s.restartAgent()
 })
 
-t.test('an end that was acknowledged when the agent died is over', async t => {
+t.test('a task whose terminal update was acknowledged stays completed', async t => {
   const s = await scene({ program: forever })
   s.master.acknowledges = false
   s.master.run(KEEPS, command('a', 'true'))
@@ -331,7 +328,7 @@ t.test('an end that was acknowledged when the agent died is over', async t => {
   t.same(metaOf(s), [])
 })
 
-t.test('a damaged checkpoint is named; without --strict all else is kept', async t => {
+t.test('a corrupt checkpoint is reported; without --strict the rest is recovered', async t => {
   const s = await scene({ program: forever })
   s.master.run(KEEPS, command('a', 'forever'), command('b', 'forever'))
   await running(s, 'a', 'b')
@@ -356,7 +353,7 @@ t.test('a damaged checkpoint is named; without --strict all else is kept', async
   t.match(JSON.parse((await s.get('/metrics/snapshot')).body), { 'slave/recovery_errors': 1 })
 })
 
-t.test('an agent that was started otherwise says what has changed', async t => {
+t.test('an agent restarted with other settings reports the differences', async t => {
   const s = await scene({ program: forever })
   s.master.run(KEEPS, command('a', 'forever'))
   await running(s, 'a')
@@ -402,7 +399,7 @@ const offeredBy = (s: Scene): Record<string, number | undefined> =>
     (s.master.reregistrations.at(-1)?.agent.resources ?? []).map(r => [r.name, r.scalar?.value]),
   )
 
-t.test('what nobody gave is what the machine has now, unless tasks have more', async t => {
+t.test('detected resources follow the host, unless tasks use more', async t => {
   const s = await scene({ program: forever })
   s.master.run(KEEPS, command('a', 'forever'))
   await running(s, 'a')
@@ -416,7 +413,7 @@ t.test('what nobody gave is what the machine has now, unless tasks have more', a
   })
 })
 
-t.test('a machine that is given more while it runs is offered with more', async t => {
+t.test('resources added to a running host are offered', async t => {
   let has = machineOf('cpus:4;mem:4096;disk:10000')
   const s = await scene({
     program: forever,
@@ -446,7 +443,7 @@ t.test('an agent keeps its id when its machine gets another address', async t =>
   t.match(s.master.reregistrations[0]?.agent, { hostname: '10.0.0.77', id: { value: 'S0' } })
 })
 
-t.test('after a restart of the machine an agent may be another one, and keeps its id', async t => {
+t.test('after a reboot an agent may change its settings and keep its id', async t => {
   const s = await scene({ program: forever, options: { hostname: 'old' } })
   s.crashAgent()
   await s.restartAgent({ hostname: 'old', bootId: 'first' })
@@ -475,7 +472,7 @@ t.test('--recover=cleanup ends what is left, and the next agent is a new one', a
   t.same(s.master.reregistrations, [])
 })
 
-t.test('an agent that is told to end does not come back as the one it was', async t => {
+t.test('an agent that was shut down does not recover its identity', async t => {
   const s = await scene({ program: forever })
   s.master.run(KEEPS, command('a', 'forever'))
   await running(s, 'a')
@@ -657,7 +654,7 @@ t.test('tasks that have ended take nothing of a machine that has become smaller'
   t.match(offeredBy(s), { mem: 100 }, 'what runs keeps what it has')
 })
 
-t.test('a machine counts as restarted only if both agents know its boot', async t => {
+t.test('a reboot is detected only if both boot ids are known', async t => {
   for (const [before, now] of [
     [undefined, 'b'],
     ['a', undefined],
@@ -677,7 +674,7 @@ t.test('a machine counts as restarted only if both agents know its boot', async 
   }
 })
 
-t.test('an agent that is to clean up leaves no trace of the one before', async t => {
+t.test('cleanup mode leaves no trace of the previous agent', async t => {
   const s = await scene({ program: forever })
   s.master.run(KEEPS, command('a', 'forever'))
   await running(s, 'a')

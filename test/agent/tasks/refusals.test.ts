@@ -1,4 +1,4 @@
-// Which tasks an agent refuses, and in which words.
+// Which tasks an agent rejects, and with which messages.
 
 import t, { type Test } from 'tap'
 import {
@@ -37,7 +37,7 @@ const variable = (more: object) =>
   of({ value: 'x', environment: { variables: [{ name: 'V', ...more }] } })
 const secret = (data: string) => ({ type: 'VALUE' as const, value: { data: btoa(data) } })
 
-t.test('what is wrong with a task', t => {
+t.test('rejects invalid tasks', t => {
   const { command: _, ...nothing } = command('t', 'x')
   const bare = custom('t', 'ex', { command: undefined })
   isRefused(
@@ -107,7 +107,7 @@ t.test('what is wrong with a task', t => {
   t.end()
 })
 
-t.test('what this agent cannot do for a task', t => {
+t.test('rejects tasks that this agent does not support', t => {
   const bob = of({ value: 'x', user: 'bob' })
   const alone = { agent: { ...agent, user: 'alice' } }
   isRefused(

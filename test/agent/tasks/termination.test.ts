@@ -1,4 +1,4 @@
-// What an agent says and keeps when tasks, executors and frameworks end at awkward moments.
+// Races between the termination of tasks, executors and frameworks and other events.
 
 import t from 'tap'
 import type { Processes } from '../../../src/agent/containers/spec/processes.ts'
@@ -73,7 +73,7 @@ function slowDisk(s: Scene): () => Promise<void> {
   }
 }
 
-t.test('a later task that cannot be written down fails alone, and blocks no other', async t => {
+t.test('a later task whose checkpoint fails does not affect or block others', async t => {
   const s = await lasting()
   const executor = await overHttp(s, KEEPS, 'a')
   const write = s.checkpoints.write.bind(s.checkpoints)
@@ -156,7 +156,7 @@ t.test('the end of an executor names the task with which it was counted last', a
   ])
 })
 
-t.test('a launch that comes while the agent is not registered gives its executor back', async t => {
+t.test('a launch while the agent is unregistered releases its executor', async t => {
   const s = await lasting()
   s.master.mode = 'silent'
   s.master.say.tell('ping', { connected: false })
@@ -218,7 +218,7 @@ t.test('an executor hears no kill of a task that has ended, nor any while it end
   t.equal(await count(s, 'invalid_framework_messages'), 1)
 })
 
-t.test('a kill that an executor has missed is told once when it is back', async t => {
+t.test('a missed kill is delivered once when the executor reconnects', async t => {
   const s = await lasting()
   const first = await overHttp(s, AWARE, 'a')
   await first.update('a', 'TASK_RUNNING')
@@ -367,7 +367,7 @@ t.test('an executor that subscribes before its launch is done has no deadline', 
   ])
 })
 
-t.test('only a framework that checkpoints has anything written, removed or forgotten', async t => {
+t.test('checkpoints are written and removed only for checkpointing frameworks', async t => {
   const s = await lasting()
   const removed = t.capture(s.checkpoints, 'remove', async () => {})
   const forgotten = t.capture(s.processes, 'forget', () => {})
@@ -381,7 +381,7 @@ t.test('only a framework that checkpoints has anything written, removed or forgo
   t.strictSame([meta(s), removed(), forgotten()], [[], [], []])
 })
 
-t.test('checkpoints go with each task, executor and framework that is over', async t => {
+t.test('checkpoints are removed with each completed task, executor and framework', async t => {
   const s = await lasting()
   s.master.run(KEEPS, command('c', 'work'))
   const executor = await overHttp(s, KEEPS, 'a', 'b')
@@ -414,7 +414,7 @@ t.test('a framework that is gone leaves neither refusals nor ended executors', a
   t.strictSame([await frameworksOf(s), s.master.updates.length], [[], 2])
 })
 
-t.test('a master is not told of what ends because its framework is gone', async t => {
+t.test('terminations caused by framework removal are not reported to the master', async t => {
   const s = await lasting()
   const other = framework('F2')
   s.master.run(other, command('c', 'work'))
@@ -433,7 +433,7 @@ t.test('a master is not told of what ends because its framework is gone', async 
   t.equal(s.processes.launched.length, 2)
 })
 
-t.test('an acknowledgement of something else leaves a task on the books', async t => {
+t.test('an unrelated acknowledgement does not remove a task', async t => {
   const s = await lasting()
   const executor = await overHttp(s, KEEPS, 'a')
   s.master.acknowledges = false
@@ -491,7 +491,7 @@ t.test('after a restart only the groups that lost a task are ended', async t => 
   t.strictSame(exits(s), [])
 })
 
-t.test('an end that is not acknowledged breaks its group only if it is a bad one', async t => {
+t.test('an unacknowledged terminal update kills its group only if it is a failure', async t => {
   for (const code of [0, 1]) {
     const s = await scene({ program: () => ({ ignoresSigterm: true }) })
     s.master.runGroup(KEEPS, podExecutor(), [member('a'), member('b')])
@@ -508,7 +508,7 @@ t.test('an end that is not acknowledged breaks its group only if it is a bad one
   }
 })
 
-t.test('an executor of which nothing is left is reported, and its tasks end alike', async t => {
+t.test('a vanished executor is reported, and its tasks end the same way', async t => {
   const s = await lasting()
   const executor = await overHttp(s, KEEPS, 'runs', 'waits')
   await executor.update('runs', 'TASK_RUNNING')
@@ -528,7 +528,7 @@ t.test('an executor of which nothing is left is reported, and its tasks end alik
   t.strictSame([await frameworksOf(s), meta(s)], [[], []])
 })
 
-t.test('an executor of which one task has spoken has to be back soon', async t => {
+t.test('an executor whose task has sent an update must reconnect soon', async t => {
   const s = await lasting()
   const executor = await overHttp(s, KEEPS, 'a', 'b')
   await executor.update('a', 'TASK_RUNNING')
@@ -541,7 +541,7 @@ t.test('an executor of which one task has spoken has to be back soon', async t =
   ])
 })
 
-t.test('launchers are told of each container what they were told at its launch', async t => {
+t.test('launchers get the same container description at recovery as at launch', async t => {
   const s = await lasting()
   const user = { command: { value: 'work', user: 'nobody' } }
   s.master.run(KEEPS, command('a', 'work', user), custom('b'))
@@ -635,7 +635,7 @@ t.test('a command whose end was on disk is not reported as gone', async t => {
   t.strictSame([await frameworksOf(s), meta(s)], [[], []])
 })
 
-t.test('a token is written down only for an executor that outlives its agent', async t => {
+t.test('a token is checkpointed only for an executor that outlives its agent', async t => {
   const executorTokens = { areNeeded: false, make: () => 'token', check: () => 'valid' as const }
   const s = await lasting({ options: { executorTokens } })
   const written = () => [...s.checkpoints.files.values()].filter(text => text.includes('"tokens"'))
@@ -739,7 +739,7 @@ t.test('a drain leaves a task its own policy if that takes just as long as it al
   t.strictSame(executor.events.at(-1), { type: 'KILL', kill: { task_id: { value: 'a' } } })
 })
 
-t.test('an image says what to run only to a command without a shell', async t => {
+t.test("an image's command applies only to tasks without a shell", async t => {
   const s = await lasting()
   const image = { type: 'DOCKER' as const, docker: { name: 'x' } }
   const container = { type: 'MESOS' as const, mesos: { image } }

@@ -20,7 +20,7 @@ function chaos(...more: string[]): Chaos {
   return run
 }
 
-t.test('a round under each launcher', async t => {
+t.test('runs a round under each launcher', async t => {
   const short = ['--rounds=2', '--cluster=1', '--tasks=20', '--gc_delay=1secs', '--seed=1708']
   const run = chaos(...short)
   t.equal(await run.ended, 0, run.output)

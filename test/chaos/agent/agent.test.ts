@@ -8,14 +8,14 @@ import { complaintsIn } from './complaints.ts'
 import { type Evidence, whyUntrue } from './judge.ts'
 import { planRound, STRIKE_KINDS, type TaskPlan } from './plan.ts'
 
-t.test('a wrong option is refused', async t => {
+t.test('rejects an invalid option', async t => {
   const words = ['build/test/chaos/main.js', 'agent', '--kinds=agents']
   const { status, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' })
   t.equal(status, 2)
   t.match(stderr, /--kinds: there is no 'agents'/)
 })
 
-t.test('the seed chooses all of a round', async t => {
+t.test('the seed determines the whole round', async t => {
   const plan = (seed: number) =>
     planRound(new SeededRandom([seed, 3]), 'r3', { tasks: 300, kinds: STRIKE_KINDS })
   t.same(plan(1), plan(1))
@@ -54,7 +54,7 @@ const QUIET: Evidence = {
 const why = (plan: TaskPlan, statuses: readonly TaskStatus[], more: Partial<Evidence> = {}) =>
   whyUntrue(plan, { ...QUIET, statuses, ...more })
 
-t.test('the end of a command is what it did', async t => {
+t.test("a command's reported end must match its real one", async t => {
   const three = failed('Command exited with status 3')
   t.equal(why(task(), [status('TASK_RUNNING'), three]), undefined)
   t.equal(why(task({ code: 0 }), [status('TASK_FINISHED')]), undefined)
@@ -70,21 +70,21 @@ t.test('the end of a command is what it did', async t => {
   t.match(why(task(), [lost, three]), /as TASK_LOST and as TASK_FAILED/)
 })
 
-t.test('what is lost never ran, and something was killed that had it', async t => {
+t.test('a lost task must never have run, and needs a killed process as its cause', async t => {
   const dropped = status('TASK_DROPPED')
   t.equal(why(task(), [dropped], { journal: [] }), undefined)
   t.match(why(task(), [dropped]), /it ran, and is TASK_DROPPED/)
   t.match(why(task(), [dropped], { journal: [], messagesLost: false }), /neither an agent nor/)
 })
 
-t.test('what is killed was to be killed', async t => {
+t.test('a killed task must have had a kill request', async t => {
   const killed = status('TASK_KILLED')
   t.equal(why(task({ killAfterMs: 1 }), [killed]), undefined)
   t.equal(why(task({ kind: 'group' }), [killed], { groupBroken: true }), undefined)
   t.match(why(task(), [killed]), /nobody had asked/)
 })
 
-t.test('of a custom task counts what its executor said, or that it was killed', async t => {
+t.test("a custom task's end must match its executor's update or the executor's kill", async t => {
   const custom = task({ kind: 'custom', code: 0 })
   const said = (...words: string[]): Partial<Evidence> => ({ journal: ['begins', ...words] })
   const finished = status('TASK_FINISHED', { message: 'code 0' })
@@ -100,7 +100,7 @@ t.test('of a custom task counts what its executor said, or that it was killed', 
   t.match(why(custom, [other], { ...said(), executorKilled: true }), /LAUNCH_FAILED/)
 })
 
-t.test('complaints are found in logs', async t => {
+t.test('finds unexpected warnings in logs', async t => {
   const log = `--- start 1 at now
 I1128 08:00:00.000001 slave(1): recovered frameworks=1
 W1128 08:00:00.000001 master: agent disconnected agent_id=x

@@ -1,5 +1,5 @@
-// The custom executor of `npm run chaos -- agent`. It writes down every update before it sends it. So the judge knows what was sent,
-// even if this process or its agent is killed.
+// The custom executor of `npm run chaos -- agent`. It records every update before sending it, so
+// the judge knows what was sent even if this process or its agent is killed.
 
 import { spawn } from 'node:child_process'
 import { appendFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-// Compares what the scheduler was told about a task with what the task itself wrote down. Pure functions.
+// Compares the updates that the scheduler received with what each task recorded. Pure functions.
 
 import { isTerminal, type TaskStatus } from '../../../src/messages/status.ts'
 import type { TaskPlan } from './plan.ts'

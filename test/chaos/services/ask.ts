@@ -1,4 +1,4 @@
-// Requests to processes that may be dead, or stand still.
+// Requests to processes that may be dead or paused.
 
 export interface Question {
   readonly path: string

@@ -1,5 +1,5 @@
-// Finds errors in the logs of a cluster whose processes are struck. Expected are leaders that end when they have lost their leadership, and
-// masters that miss the others.
+// Finds unexpected errors in the logs of a cluster under faults. Leaders that exit after losing
+// leadership, and masters that cannot reach their peers, are expected.
 
 const EXPECTED: readonly RegExp[] = [
   /\d of \d masters vote on the registry, /,

@@ -1,4 +1,4 @@
-// Compares what instances of an app have written down in a round with what was asked for. Pure functions.
+// Compares what an app's instances recorded in a round with the desired state. Pure functions.
 
 import type { Life } from './journal.ts'
 import type { Act } from './plan.ts'

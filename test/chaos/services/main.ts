@@ -1,4 +1,5 @@
-// `npm run chaos -- services`: schedulers, masters and agents are killed and stand still while services change and jobs are due.
+// `npm run chaos -- services`: schedulers, masters and agents are killed and paused while services
+// change and jobs are due.
 
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
-// People who change apps while processes die. They ask any process, and ask again until a change is acknowledged.
+// Simulated users who change apps while processes die. They send to any process, and retry until a
+// change is acknowledged.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Answer, ask, type Question } from './ask.ts'

@@ -1,4 +1,5 @@
-// The plan of a round, chosen by a seed before anything runs: which processes are struck, and what people change meanwhile. Pure functions.
+// The plan of a round, chosen by a seed before anything runs: which processes get faults, and what
+// users change meanwhile. Pure functions.
 
 import type { Random } from '../../../src/base/random.ts'
 

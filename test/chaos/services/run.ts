@@ -1,5 +1,5 @@
-// The rounds of `npm run chaos -- services`: people change apps, jobs are due, and processes are struck. Then all has to become as it was asked
-// for, and what tasks have written down is judged.
+// The rounds of `npm run chaos -- services`: users change apps, jobs are due, and faults are
+// injected. The cluster must then reach the desired state, and the tasks' records are checked.
 
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// The jobs that are due all the time, and a judge of their runs, which knows only what the runs have written down. Pure.
+// Jobs that are always due, and a check of their runs based only on what the runs recorded. Pure.
 
 import type { Life } from './journal.ts'
 

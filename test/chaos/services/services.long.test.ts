@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import t from 'tap'
 
-t.test('services and jobs go on as wanted while their schedulers die', async t => {
+t.test('services and jobs keep their desired state while their schedulers die', async t => {
   const words = ['build/test/chaos/main.js', 'services', '--rounds=4', '--seed=3']
   const { status, stdout, stderr } = spawnSync(
     process.execPath,

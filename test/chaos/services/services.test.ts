@@ -10,14 +10,14 @@ import { type Act, ACT_KINDS, planRound, STRIKE_KINDS } from './plan.ts'
 import { RunJudge } from './runs.ts'
 import { after, APPS, bounds, type State, union } from './wanted.ts'
 
-t.test('a wrong option is refused', async t => {
+t.test('rejects an invalid option', async t => {
   const words = ['build/test/chaos/main.js', 'services', '--kinds=kill masters']
   const { status, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' })
   t.equal(status, 2)
   t.match(stderr, /--kinds: there is no 'kill masters'/)
 })
 
-t.test('the seed chooses all of a round', async t => {
+t.test('the seed determines the whole round', async t => {
   const plan = (seed: number) =>
     planRound(new SeededRandom([seed, 3]), { apps: 4, processes: 3, kinds: STRIKE_KINDS })
   t.same(plan(1), plan(1))
@@ -44,7 +44,7 @@ const act = (kind: Act['kind'], instances = 3): Act => ({
 })
 const state = (mark: string, instances: number): State => ({ mark, instances, note: mark })
 
-t.test('what is wanted after a change, and while nobody knows whether it was made', async t => {
+t.test('tracks the desired state after confirmed and unconfirmed changes', async t => {
   const two = state('a', 2)
   const next = (kind: Act['kind']) => after(two, act(kind), WEB, { mark: 'b', earlier: undefined })
   t.same(next('upgrade'), state('b', 3))
@@ -96,7 +96,7 @@ t.test('instances that are too many, too few, or ended for no reason', async t =
   ])
 })
 
-t.test('an app is as wanted when exactly its instances run', async t => {
+t.test('an app has converged when exactly its desired instances run', async t => {
   const lives = [life('1', 0), life('2', 0, 5)]
   t.equal(whyNotYet(state('a', 1), lives), undefined)
   t.match(whyNotYet(state('a', 2), lives), /1 instances run, not 2/)
@@ -138,7 +138,7 @@ t.test('runs of jobs that are missing, doubled, or were not due', async t => {
   })
 })
 
-t.test('errors are found in logs, but for the end of a leader', async t => {
+t.test("finds errors in logs, except for a leader's exit", async t => {
   const log = `--- start 1 at now
 W1128 08:00:00.000001 marathon: not connected
 E1128 08:00:00.000001 log-election(1): the lease of this leader has run out: too few members have renewed it

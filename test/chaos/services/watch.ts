@@ -1,4 +1,5 @@
-// Looks whether a cluster is as it was asked for: what runs, what schedulers and masters show, and which jobs are done.
+// Checks whether a cluster is in the desired state: running tasks, the views of schedulers and
+// masters, and completed jobs.
 
 import { ask } from './ask.ts'
 import type { DataServices } from './data.ts'

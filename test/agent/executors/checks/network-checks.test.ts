@@ -1,5 +1,5 @@
-// Checks of tasks whose containers have a network of their own. Here the way into it is a program that leads from port 1 to a port of
-// this machine, where nobody listens at port 1.
+// Checks of tasks in their own network namespace. A helper process stands in for the namespace: it
+// forwards port 1, which is closed on the host, to a local port.
 
 import { createServer } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
@@ -36,7 +36,7 @@ async function closedPort(t: Test): Promise<number> {
   return port
 }
 
-t.test('a page is asked for inside, with TLS and without', async t => {
+t.test('an HTTP check runs inside the network, with and without TLS', async t => {
   const { cert, key } = authority(t)
   const seen: unknown[] = []
   const answer: Parameters<typeof createServer>[1] = ({ url, headers }, response) => {
@@ -57,7 +57,7 @@ t.test('a page is asked for inside, with TLS and without', async t => {
   t.equal(await ask({ ...PAGE, scheme: 'https' }, leadsTo(plain)), undefined)
 })
 
-t.test('a connection is made inside, and is closed again', async t => {
+t.test('a TCP check connects inside the network and closes its connection', async t => {
   let open = 0
   const server = createTcpServer(socket => {
     open++
@@ -70,7 +70,7 @@ t.test('a connection is made inside, and is closed again', async t => {
   await until(() => open === 0, 'the connection is closed')
 })
 
-t.test('nothing listens inside, or there is no way in', async t => {
+t.test('a check fails if nothing listens or the network cannot be entered', async t => {
   const nowhere = leadsTo(await closedPort(t))
   const entrances: Entrance[] = [
     nowhere,
@@ -83,7 +83,7 @@ t.test('nothing listens inside, or there is no way in', async t => {
   }
 })
 
-t.test('who gives up does not wait for the way in, nor for an answer', async t => {
+t.test('an aborted check waits neither for the connection nor for a response', async t => {
   const hangs: Entrance = ['/bin/bash', '-c', 'exec sleep 1000']
   for (const when of ['at once', 'later']) {
     const stop = new AbortController()

@@ -1,4 +1,4 @@
-// Health checks and checks: what they mean for a task, and that they ask the task they are for.
+// Health checks and checks: their effect on a task, and that they probe the right task.
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { createServer as httpServer } from 'node:http'
@@ -31,7 +31,7 @@ const http = (more: HealthCheck = {}): { readonly health_check: HealthCheck } =>
 })
 const bad: typeof HEALTHY = () => undefined
 
-t.test('what results mean, one after the other', t => {
+t.test('interprets a sequence of check results', t => {
   const rule = { consecutiveFailures: 2 }
   const early = afterResult(UNKNOWN_HEALTH, false, true, rule)
   t.strictSame(early, { state: UNKNOWN_HEALTH, report: undefined }, 'it may fail at first')
@@ -61,7 +61,7 @@ t.test('a failed health check says why', async t => {
   )
 })
 
-t.test('probes, paces and results', t => {
+t.test('probes, intervals and results', t => {
   t.strictSame(probeTiming({}), { delayMs: 15_000, intervalMs: 10_000, timeoutMs: 20_000 })
   t.equal(probeTiming({ timeout_seconds: 0 }).timeoutMs, Number.POSITIVE_INFINITY)
   const pace = { delay_seconds: 1, interval_seconds: 0, timeout_seconds: 0.5 }
@@ -127,7 +127,7 @@ t.test('probes, paces and results', t => {
   t.end()
 })
 
-t.test('a task becomes healthy, sick, and is killed for it', async t => {
+t.test('a task becomes healthy, then unhealthy, and is killed', async t => {
   const s = await scene({ program: forever })
   s.master.run(AWARE, command('t', 'forever', http()))
   await s.reaches('t', 'TASK_RUNNING')
@@ -202,7 +202,7 @@ t.test('a task that is slow to come up has its grace period', async t => {
   await s.reaches('t', 'TASK_KILLED')
 })
 
-t.test('a check tells of its result when that is another one, and kills nobody', async t => {
+t.test('a check reports only changed results and never kills the task', async t => {
   const s = await scene({ program: forever })
   const check = {
     type: 'COMMAND' as const,
@@ -235,7 +235,7 @@ t.test('a check tells of its result when that is another one, and kills nobody',
   t.strictSame(s.master.last('t')?.check_status, { type: 'COMMAND', command: {} })
 })
 
-t.test('in a group a sick task takes the others along', async t => {
+t.test('an unhealthy task kills its whole group', async t => {
   const s = await scene({ program: forever })
   s.probes.answers = bad
   s.master.runGroup(AWARE, podExecutor(), [
@@ -248,7 +248,7 @@ t.test('in a group a sick task takes the others along', async t => {
   t.equal(s.master.last('other')?.healthy, undefined)
 })
 
-t.test('checks go on after their agent', async t => {
+t.test('checks resume after an agent restart', async t => {
   const s = await scene({ program: forever })
   s.master.run(KEEPS, command('t', 'forever', http()))
   await s.reaches('t', 'TASK_RUNNING')
@@ -266,51 +266,48 @@ t.test('checks go on after their agent', async t => {
   await s.reaches('t', 'TASK_KILLED')
 })
 
-t.test(
-  'no more tasks are asked at a time than may be, and each framework has its share',
-  async t => {
-    const answers = new Map<string, () => void>()
-    const bounded = new BoundedProbes(
-      {
-        ask: (_probe, { containerId }, _stop, begun) => {
-          begun()
-          return new Promise(resolve => answers.set(containerId, () => resolve(undefined)))
-        },
+t.test('concurrent checks are limited and shared fairly among frameworks', async t => {
+  const answers = new Map<string, () => void>()
+  const bounded = new BoundedProbes(
+    {
+      ask: (_probe, { containerId }, _stop, begun) => {
+        begun()
+        return new Promise(resolve => answers.set(containerId, () => resolve(undefined)))
       },
-      3,
-      2,
-    )
-    const begun: string[] = []
-    const asked: Promise<unknown>[] = []
-    const probe = { type: 'TCP' as const, host: 'x', port: 1 }
-    const ask = (framework: string, containerId: string, stop = new AbortController()) => {
-      const task = { containerId, framework, env: {} }
-      asked.push(bounded.ask(probe, task, stop.signal, () => begun.push(containerId)))
-      return stop
-    }
-    const settled = () => new Promise(resolve => setImmediate(resolve))
-    const answer = async (containerId: string) => {
-      answers.get(containerId)!()
-      await settled()
-    }
-    for (const id of ['a1', 'a2', 'a3', 'a4']) ask('a', id)
-    ask('b', 'b1')
-    const givenUp = ask('b', 'b2')
-    ask('b', 'b3')
+    },
+    3,
+    2,
+  )
+  const begun: string[] = []
+  const asked: Promise<unknown>[] = []
+  const probe = { type: 'TCP' as const, host: 'x', port: 1 }
+  const ask = (framework: string, containerId: string, stop = new AbortController()) => {
+    const task = { containerId, framework, env: {} }
+    asked.push(bounded.ask(probe, task, stop.signal, () => begun.push(containerId)))
+    return stop
+  }
+  const settled = () => new Promise(resolve => setImmediate(resolve))
+  const answer = async (containerId: string) => {
+    answers.get(containerId)!()
     await settled()
-    t.strictSame(begun, ['a1', 'a2', 'b1'], 'who hangs keeps nobody else from being asked')
-    givenUp.abort()
-    await answer('b1')
-    t.strictSame(begun, ['a1', 'a2', 'b1', 'b3'], 'who has given up is not asked')
-    await answer('a1')
-    t.equal(begun.at(-1), 'a3')
-    for (const id of ['a2', 'a3', 'a4', 'b3']) await answer(id)
-    await Promise.all(asked)
-    t.equal(begun.length, 6)
-  },
-)
+  }
+  for (const id of ['a1', 'a2', 'a3', 'a4']) ask('a', id)
+  ask('b', 'b1')
+  const givenUp = ask('b', 'b2')
+  ask('b', 'b3')
+  await settled()
+  t.strictSame(begun, ['a1', 'a2', 'b1'], 'who hangs keeps nobody else from being asked')
+  givenUp.abort()
+  await answer('b1')
+  t.strictSame(begun, ['a1', 'a2', 'b1', 'b3'], 'who has given up is not asked')
+  await answer('a1')
+  t.equal(begun.at(-1), 'a3')
+  for (const id of ['a2', 'a3', 'a4', 'b3']) await answer(id)
+  await Promise.all(asked)
+  t.equal(begun.length, 6)
+})
 
-t.test('a check that has to wait for its turn has not failed for that', async t => {
+t.test('time spent in the queue does not fail a check', async t => {
   const s = await scene({ program: forever })
   let go: (() => void) | undefined
   s.probes.ask = (_probe, _task, stop, begun) =>
@@ -403,7 +400,7 @@ t.test('real requests and connections', async t => {
   )
 })
 
-t.test('commands look at the task from inside of its container', skip, async t => {
+t.test("command checks run inside the task's container", skip, async t => {
   const { processes, spec, top } = await place(
     t,
     'cgroups/pids,namespaces/pid,namespaces/ipc,linux/capabilities',
@@ -433,7 +430,7 @@ t.test('commands look at the task from inside of its container', skip, async t =
   await t.rejects(run('true'), /does not run/)
 })
 
-t.test('so they do under the posix launcher', skip, async t => {
+t.test('command checks work under the posix launcher', skip, async t => {
   const top = t.testdir({ box: {} })
   const processes = await containerizer(`${top}/run`)
   t.teardown(() => processes.close())
@@ -460,7 +457,7 @@ t.test('so they do under the posix launcher', skip, async t => {
   t.equal(await ask('true'), undefined)
 })
 
-t.test('an agent that is restarted knows when a task began that was checked since', async t => {
+t.test('a restarted agent recovers the start time of a checked task', async t => {
   const s = await scene({ program: forever })
   const check = { type: 'TCP' as const, tcp: { port: 1 }, delay_seconds: 50 }
   const max_completion_time = { nanoseconds: 60e9 }
@@ -477,7 +474,7 @@ t.test('an agent that is restarted knows when a task began that was checked sinc
   })
 })
 
-t.test('health is said of a task that runs, and of one that is killed for it', async t => {
+t.test('health is reported for running tasks and for tasks killed as unhealthy', async t => {
   const s = await scene({ program: forever })
   s.master.run(AWARE, command('t', 'forever', http({ delay_seconds: 1 })))
   await s.reaches('t', 'TASK_RUNNING')
@@ -539,7 +536,7 @@ t.test('each check leaves one timer, for the next one, and none when all is over
   t.strictSame([said.length, probes.asked.length], [2, asked])
 })
 
-t.test('results that an earlier agent reported are not said again', async t => {
+t.test('results reported before an agent restart are not repeated', async t => {
   const s = await scene({ program: forever })
   const check = { type: 'TCP' as const, tcp: { port: 1 }, delay_seconds: 1, interval_seconds: 5 }
   s.master.run(KEEPS, command('t', 'forever', { ...http({ delay_seconds: 1 }), check }))
