@@ -1,4 +1,5 @@
-// A master for tests of the agent: it registers whoever asks, notes what it hears, and says what a test tells it to.
+// A fake master for agent tests: it registers any agent, records what it receives, and sends what
+// the test requests.
 
 import { Actor } from '../../src/actors/actor.ts'
 import type { Pid } from '../../src/actors/pid.ts'

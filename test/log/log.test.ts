@@ -118,30 +118,27 @@ t.test('single replica: concurrent appends keep their order and share syncs', as
   await finish(e, t)
 })
 
-t.test(
-  'single replica: appends survive a restart, whatever happened to the last write',
-  async t => {
-    for (const fate of ['lost', 'torn', 'kept'] as const) {
-      const e = new Ensemble(1)
-      await e.start()
-      const writer = await e.elect(0)
-      await e.append(writer, 'a', 'b')
-      void writer.append(bytes('c')).catch(() => {})
-      await e.world.settle()
-      e.crash(0, fate)
-      await e.start()
-      t.equal(e.members[0]!.log!.warnings.length, fate === 'torn' ? 1 : 0)
-      const again = e.writer(0)
-      const last = await e.run(again.start())
-      const rest = fate === 'kept' ? ['3 c'] : []
-      t.equal(last, fate === 'kept' ? 3 : 2)
-      t.same(await e.read(0), ['1 a', '2 b', ...rest], fate)
-      await e.append(again, 'd')
-      t.equal((await e.read(0)).at(-1), `${last! + 1} d`)
-      await finish(e, t)
-    }
-  },
-)
+t.test('single replica: appends survive a restart, whatever became of the last write', async t => {
+  for (const fate of ['lost', 'torn', 'kept'] as const) {
+    const e = new Ensemble(1)
+    await e.start()
+    const writer = await e.elect(0)
+    await e.append(writer, 'a', 'b')
+    void writer.append(bytes('c')).catch(() => {})
+    await e.world.settle()
+    e.crash(0, fate)
+    await e.start()
+    t.equal(e.members[0]!.log!.warnings.length, fate === 'torn' ? 1 : 0)
+    const again = e.writer(0)
+    const last = await e.run(again.start())
+    const rest = fate === 'kept' ? ['3 c'] : []
+    t.equal(last, fate === 'kept' ? 3 : 2)
+    t.same(await e.read(0), ['1 a', '2 b', ...rest], fate)
+    await e.append(again, 'd')
+    t.equal((await e.read(0)).at(-1), `${last! + 1} d`)
+    await finish(e, t)
+  }
+})
 
 t.test('truncated positions are gone, for readers and after a restart', async t => {
   const e = new Ensemble(1)

@@ -1,4 +1,4 @@
-// References to the replicas of all members, and what operators are told of these.
+// References to the replicas of all members, and the member status shown to operators.
 
 import t from 'tap'
 import { addressOf, type Pid, pid } from '../../src/actors/pid.ts'
@@ -54,7 +54,7 @@ t.test('the member that was added last is known by its disk', async t => {
   t.notOk(network.hasJoined(a, 'disk'))
 })
 
-t.test('whoever needs a number of members waits for it', async t => {
+t.test('callers can wait for a minimum number of members', async t => {
   const { network } = made()
   const reached: number[] = []
   const wait = (size: number) => network.watch(size).then(() => reached.push(size))
@@ -92,7 +92,7 @@ t.test('only a missing answer is no error', async t => {
   await t.rejects(orUndefined(Promise.reject(new Error('a bug'))), { message: 'a bug' })
 })
 
-t.test('the standing of each member', async t => {
+t.test('reports the status of each member', async t => {
   const answers: Record<string, object | undefined> = {
     'a:1': { status: 'VOTING', begin: 1, end: 7, replica: 'x' },
     'b:1': { status: 'RECOVERING', stranger: true },

@@ -1,4 +1,4 @@
-// What a replica tells and takes, and from whom: members of the log, a process that is to become one, and everybody else.
+// A replica's access rules for members, joining processes and non-members.
 
 import t from 'tap'
 import { Actor } from '../../src/actors/actor.ts'
@@ -41,7 +41,7 @@ const learned = (position: Position, text: string): LearnedAction => ({
   performed: { proposal: 9, learned: true, value: { type: 'APPEND', bytes: bytes(text) as never } },
 })
 
-t.test('a stranger learns nothing from a replica, and teaches it nothing', async t => {
+t.test('a non-member can neither read from nor write to a replica', async t => {
   const e = await running()
   const before = [...e.members[0]!.disk.records]
   const replica = speaker(e.world.start(address(9))).to(LogReplica, REPLICA_ID, 1)
@@ -85,20 +85,17 @@ t.test('a process that is to become a member is shown the log, and may not vote'
   t.strictSame(await e.run(another.ask('fetch', { from: 1 })), { actions: [] })
 })
 
-t.test(
-  'what the log asks its own replica, and users ask the log, is refused to others',
-  async t => {
-    const e = await running()
-    for (const runtime of [e.members[1]!.runtime!, e.world.start(address(9))]) {
-      const from = speaker(runtime)
-      const replica = from.to(LocalReplica, REPLICA_ID, 1)
-      await t.rejects(e.run(replica.ask('state', {})), { code: 'REFUSED' })
-      await t.rejects(e.run(replica.ask('become', { status: 'EMPTY' })), { code: 'REFUSED' })
-      const log = from.to(LogService, 'log(1)', 1)
-      await t.rejects(e.run(log.ask('members', {})), { code: 'REFUSED' })
-      await t.rejects(e.run(log.ask('start', {})), { code: 'REFUSED' })
-    }
-    t.ok(e.members[0]!.log!.recovered)
-    t.strictSame(await e.read(0), ['1 a'])
-  },
-)
+t.test('internal requests of the log are refused to other processes', async t => {
+  const e = await running()
+  for (const runtime of [e.members[1]!.runtime!, e.world.start(address(9))]) {
+    const from = speaker(runtime)
+    const replica = from.to(LocalReplica, REPLICA_ID, 1)
+    await t.rejects(e.run(replica.ask('state', {})), { code: 'REFUSED' })
+    await t.rejects(e.run(replica.ask('become', { status: 'EMPTY' })), { code: 'REFUSED' })
+    const log = from.to(LogService, 'log(1)', 1)
+    await t.rejects(e.run(log.ask('members', {})), { code: 'REFUSED' })
+    await t.rejects(e.run(log.ask('start', {})), { code: 'REFUSED' })
+  }
+  t.ok(e.members[0]!.log!.recovered)
+  t.strictSame(await e.read(0), ['1 a'])
+})

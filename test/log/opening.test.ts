@@ -1,4 +1,4 @@
-// What a log checks when it is opened, and what it tells of its members.
+// The checks that a log runs when it opens, and the membership that it reports.
 
 import t from 'tap'
 import type { ReplicaRecord } from '../../src/log/disk/storage.ts'
@@ -54,7 +54,7 @@ t.test('a damaged log starts over only if other replicas may have what it had', 
 })
 
 t.test(
-  'a log writes down its home, names its members, and changes them only if it leads',
+  'a log persists its location, lists its members, and changes them only as leader',
   async t => {
     const storage = new KeptRecords()
     const log = await Log.open({ storage, replicas: THREE })

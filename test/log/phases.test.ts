@@ -1,4 +1,4 @@
-// What a proposer asks next, and when, after each kind of answer.
+// A proposer's next request, and its timing, after each kind of response.
 
 import t from 'tap'
 import { pid } from '../../src/actors/pid.ts'
@@ -89,7 +89,7 @@ t.test('chosen values are named to the others, and given to a replica that lacks
   t.strictSame(requests('learn'), [[0, 'learn', { actions: [learned(3, 1), learned(4, 1)] }]])
 })
 
-t.test('a position is filled under ever higher proposals, above all that rejected', async t => {
+t.test('a position is filled with increasing proposals, above every rejection', async t => {
   const { host, members, result, requests } = scriptedHost([A], {
     promise: inTurn(reject(7), IGNORED, ACCEPT),
     write: inTurn(reject(20), IGNORED, ACCEPT),
@@ -164,26 +164,29 @@ t.test('a place is reclaimed above each rejection, as long as the proposer may',
   )
 })
 
-t.test('a replica that recovers waits out old answers, and sets its fence above all', async t => {
-  const begins: Record<string, number> = { [A]: 9, [B]: 5 }
-  const { host, result, requests } = scriptedHost(
-    [A, B],
-    {
-      recover: (_, at) => ({ status: 'VOTING', begin: begins[at], end: 9 }),
-      promise: ({ proposal }: { proposal: number }) =>
-        proposal === 1 ? reject(7) : proposal === 8 ? IGNORED : { ...ACCEPT, position: 9 },
-    },
-    { state: () => ({ status: 'EMPTY', replica: 'r', learnedBelow: 0 }) },
-  )
-  await result(recover(host, true))
-  t.strictSame(requests('become', 'missing', 'adopt'), [
-    [0, 'become', { status: 'RECOVERING' }],
-    [12_300, 'missing', { from: 5, to: 9, limit: 64 }],
-    [12_300, 'become', { status: 'VOTING', promised: 9 }],
-  ])
-})
+t.test(
+  'a recovering replica waits out old responses, and sets its fence above all proposals',
+  async t => {
+    const begins: Record<string, number> = { [A]: 9, [B]: 5 }
+    const { host, result, requests } = scriptedHost(
+      [A, B],
+      {
+        recover: (_, at) => ({ status: 'VOTING', begin: begins[at], end: 9 }),
+        promise: ({ proposal }: { proposal: number }) =>
+          proposal === 1 ? reject(7) : proposal === 8 ? IGNORED : { ...ACCEPT, position: 9 },
+      },
+      { state: () => ({ status: 'EMPTY', replica: 'r', learnedBelow: 0 }) },
+    )
+    await result(recover(host, true))
+    t.strictSame(requests('become', 'missing', 'adopt'), [
+      [0, 'become', { status: 'RECOVERING' }],
+      [12_300, 'missing', { from: 5, to: 9, limit: 64 }],
+      [12_300, 'become', { status: 'VOTING', promised: 9 }],
+    ])
+  },
+)
 
-t.test('a replica that cannot recover asks again and again, and says so once', async t => {
+t.test('a replica that cannot recover keeps retrying, and logs that once', async t => {
   const own = { state: () => ({ status: 'RECOVERING', replica: 'r' }) }
   const { host, log, result, requests } = scriptedHost([A], { recover: own.state }, own)
   t.equal(await result(recover(host, true), 2_000), 'pending')
@@ -257,7 +260,7 @@ async function leading(own: Script = {}) {
   return { ...it, coordinator, votes, append, sizes }
 }
 
-t.test('behind four open requests only a large one is sent, and none behind eight', async t => {
+t.test('with four requests in flight only a large one is sent, and with eight none', async t => {
   const { append, sizes, votes } = await leading()
   const after = (count: number) => (void append(count), sizes())
   for (let i = 0; i < 4; i++) await after(2)
@@ -273,7 +276,7 @@ t.test('behind four open requests only a large one is sent, and none behind eigh
   t.strictSame((await after(1)).slice(9), [6])
 })
 
-t.test('sixteen requests may wait for the own disk, and callers are told in order', async t => {
+t.test('sixteen requests may wait for the local disk, and complete in order', async t => {
   const disk = deferred<object>()
   const chosen = inTurn(disk.promise, { missing: false })
   const { coordinator, append, sizes, votes, result } = await leading({ chosen })

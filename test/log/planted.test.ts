@@ -1,4 +1,5 @@
-// The simulation finds bugs that are planted in the log: a few of them. `npm run sim -- log --planted` hunts for all.
+// The simulation finds a sample of the bugs injected into the log. `npm run sim -- log --planted`
+// tries all of them.
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,7 +10,7 @@ import { seeds } from '../seeds.ts'
 
 t.teardown(buildsOver)
 
-t.test('every planted bug still has its place in the sources', async t => {
+t.test('every injected bug still applies to the sources', async t => {
   t.ok(Object.keys(PLANTED.bugs).length >= 20)
   for (const [name, { edits }] of Object.entries(PLANTED.bugs)) {
     for (const { file, from, to } of edits) {
@@ -24,7 +25,7 @@ t.test('every planted bug still has its place in the sources', async t => {
 const FOUND_SOON = ['fill with NOP', 'one replica counted twice', 'truncated too far']
 const FOUND_LATE = ['vote before fsync', 'who was removed still counts']
 for (const name of [...FOUND_SOON, ...seeds(0, 2).map(n => FOUND_LATE[n - 1]!)]) {
-  t.test(`planted, and found: ${name}`, async t => {
+  t.test(`finds injected bug: ${name}`, async t => {
     const bug = PLANTED.bugs[name]!
     const { seeds, problem } = await hunt(await buildPlanted(process.cwd(), PLANTED, name), bug)
     t.ok(seeds, problem || 'nothing was found')

@@ -51,7 +51,7 @@ t.test('a quorum of promises is enough, and the highest position counts', async 
   t.same(decide(1, 1, [accept()])?.outcome, { type: 'accept', position: 3 })
 })
 
-t.test('of the changes of members that promises tell of, the latest counts', async t => {
+t.test('the latest membership change reported in promises wins', async t => {
   const told = (version: number): PromiseResponse => ({
     type: 'accept',
     proposal: 9,
@@ -84,7 +84,7 @@ t.test('one learned action is enough, even after rejections', async t => {
   })
 })
 
-t.test('P2c: of what was performed, the one with the highest proposal binds', async t => {
+t.test('P2c: the accepted value with the highest proposal wins', async t => {
   const first = performed(4, to(1))
   const second = performed(6, to(2))
   for (const answers of [
@@ -99,18 +99,15 @@ t.test('P2c: of what was performed, the one with the highest proposal binds', as
   })
 })
 
-t.test(
-  'replicas that do not vote, or are silent, decide nothing but that there is no quorum',
-  async t => {
-    t.same(decide(2, 3, [ignored, accept(), accept()])?.by, 2)
-    t.same(decide(2, 3, [ignored, ignored])?.outcome, { type: 'ignored' })
-    t.same(decide(2, 3, [undefined, accept(), undefined])?.outcome, { type: 'ignored' })
-    t.same(decide(3, 5, [undefined, reject(4), ignored, undefined])?.outcome, {
-      type: 'reject',
-      proposal: 4,
-    })
-  },
-)
+t.test('non-voting and silent replicas can only cause a missing quorum', async t => {
+  t.same(decide(2, 3, [ignored, accept(), accept()])?.by, 2)
+  t.same(decide(2, 3, [ignored, ignored])?.outcome, { type: 'ignored' })
+  t.same(decide(2, 3, [undefined, accept(), undefined])?.outcome, { type: 'ignored' })
+  t.same(decide(3, 5, [undefined, reject(4), ignored, undefined])?.outcome, {
+    type: 'reject',
+    proposal: 4,
+  })
+})
 
 t.test('there is a highest proposal, and none above it', async t => {
   t.equal(proposalAbove(3, MAX_PROPOSAL - 1, 0), MAX_PROPOSAL)
@@ -128,7 +125,7 @@ t.test('a member counts once', async t => {
 })
 
 t.test(
-  'fill: learn what is chosen, repeat what may be, retry above what is in the way',
+  'fill: learn a chosen value, repeat a possibly chosen one, retry above a rejection',
   async t => {
     const learned = performed(2, to(1), true)
     t.same(fillStep({ type: 'accept', position: 3, action: learned }, 9), {
@@ -150,7 +147,7 @@ t.test(
   },
 )
 
-t.test('a collector comes to what all answers together come to', async () => {
+t.test('collecting responses one by one gives the same result as all together', async () => {
   const response = fc.oneof(
     fc.constant(undefined),
     fc.constant<PromiseResponse>(ignored),

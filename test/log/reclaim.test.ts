@@ -1,4 +1,4 @@
-// A coordinator that takes its place again finds its own values, or those of a rival.
+// A coordinator that reclaims its positions finds its own values or a rival's.
 
 import t from 'tap'
 import { silentLogger } from '../../src/base/log.ts'

@@ -119,54 +119,57 @@ t.test('a replica tidies its disk when it starts, and asks who the members are',
   ])
 })
 
-t.test('a promise for a position tells what was there, and one for all who votes', async t => {
-  const bytes = appendOf(Buffer.from('x'))
-  const membership = { at: 0, proposal: 1, version: 1, members: [HERE, THERE] }
-  const change: Value = { type: 'MEMBERS', membership: { version: 2, members: [HERE] } }
-  const { remote, answer, storage } = await started(
-    VOTING,
-    { type: 'membership', membership },
-    write(0),
-    write(1, false, bytes),
-    write(2, false, change),
-    { type: 'promise', position: 3, promised: 2 },
-  )
-  const accepted = (position: number, value: Value) => ({
-    position,
-    promised: 1,
-    performed: { proposal: 1, learned: false, value },
-  })
-  const held = [
-    action(0),
-    accepted(1, bytes),
-    accepted(2, change),
-    { position: 3, promised: 2 },
-    undefined,
-  ]
-  for (const [position, action] of held.entries()) {
-    t.same(await answer(remote.ask('promise', { proposal: 5, position })), {
-      type: 'accept',
-      proposal: 5,
+t.test(
+  'a promise for one position returns its value, and one for all returns the voters',
+  async t => {
+    const bytes = appendOf(Buffer.from('x'))
+    const membership = { at: 0, proposal: 1, version: 1, members: [HERE, THERE] }
+    const change: Value = { type: 'MEMBERS', membership: { version: 2, members: [HERE] } }
+    const { remote, answer, storage } = await started(
+      VOTING,
+      { type: 'membership', membership },
+      write(0),
+      write(1, false, bytes),
+      write(2, false, change),
+      { type: 'promise', position: 3, promised: 2 },
+    )
+    const accepted = (position: number, value: Value) => ({
       position,
-      ...(action && { action }),
+      promised: 1,
+      performed: { proposal: 1, learned: false, value },
     })
-  }
-  t.match(await answer(remote.ask('promise', { proposal: 6 })), { membership, changeAt: 2 })
-  storage.calls.length = 0
-  t.strictSame(await answer(remote.ask('promise', { proposal: 6 })), {
-    type: 'reject',
-    proposal: 6,
-  })
-  t.notMatch(storage.calls.join(), /persist/)
-  t.match(await answer(remote.ask('recover', {})), {
-    status: 'VOTING',
-    begin: 0,
-    replica: 'disk',
-    membership,
-  })
-})
+    const held = [
+      action(0),
+      accepted(1, bytes),
+      accepted(2, change),
+      { position: 3, promised: 2 },
+      undefined,
+    ]
+    for (const [position, action] of held.entries()) {
+      t.same(await answer(remote.ask('promise', { proposal: 5, position })), {
+        type: 'accept',
+        proposal: 5,
+        position,
+        ...(action && { action }),
+      })
+    }
+    t.match(await answer(remote.ask('promise', { proposal: 6 })), { membership, changeAt: 2 })
+    storage.calls.length = 0
+    t.strictSame(await answer(remote.ask('promise', { proposal: 6 })), {
+      type: 'reject',
+      proposal: 6,
+    })
+    t.notMatch(storage.calls.join(), /persist/)
+    t.match(await answer(remote.ask('recover', {})), {
+      status: 'VOTING',
+      begin: 0,
+      replica: 'disk',
+      membership,
+    })
+  },
+)
 
-t.test('only members and the own log are heard, and a guest may fetch', async t => {
+t.test('only members and the local log are served, and a joining process may fetch', async t => {
   const { answer, local, owner, neighbour, stranger, acceptor } = await started(VOTING, write(0))
   const fetched = async (by: Other) =>
     (await answer(by.to(LogReplica).ask('fetch', { from: 0 }))).actions.length
@@ -233,29 +236,32 @@ t.test('what is learned is sealed soon, once, and a truncation frees the disk', 
   t.strictSame(await after(action(3, { type: 'TRUNCATE', to: 2 })), ['truncate 2', 'seal'])
 })
 
-t.test('a disk that is behind refuses writes, drops news, and lets its own log wait', async t => {
-  const { answer, local, remote, storage } = await started()
-  const request = { proposal: 1, position: 0, values: [NOP] }
-  t.strictSame(await answer(remote.ask('write', request)), {
-    type: 'ignored',
-    position: 0,
-    empty: 'disk',
-  })
-  await answer(local.ask('learn', { actions: [action(0)] }))
-  t.strictSame(storage.calls, [])
-  storage.isBehind = true
-  remote.tell('learned', { action: action(1) })
-  t.strictSame(await answer(remote.ask('write', request)), {
-    type: 'ignored',
-    position: 0,
-    busy: true,
-  })
-  t.strictSame(await answer(local.ask('learn', { actions: [action(2)] })), {
-    begin: 0,
-    learnedBelow: 1,
-  })
-  t.strictSame(storage.calls, ['persist 0'])
-})
+t.test(
+  'under backpressure a replica rejects writes, drops notices, and delays its own log',
+  async t => {
+    const { answer, local, remote, storage } = await started()
+    const request = { proposal: 1, position: 0, values: [NOP] }
+    t.strictSame(await answer(remote.ask('write', request)), {
+      type: 'ignored',
+      position: 0,
+      empty: 'disk',
+    })
+    await answer(local.ask('learn', { actions: [action(0)] }))
+    t.strictSame(storage.calls, [])
+    storage.isBehind = true
+    remote.tell('learned', { action: action(1) })
+    t.strictSame(await answer(remote.ask('write', request)), {
+      type: 'ignored',
+      position: 0,
+      busy: true,
+    })
+    t.strictSame(await answer(local.ask('learn', { actions: [action(2)] })), {
+      begin: 0,
+      learnedBelow: 1,
+    })
+    t.strictSame(storage.calls, ['persist 0'])
+  },
+)
 
 t.test('a range is read only if all of it is there and learned', async t => {
   const { answer, local } = await started(

@@ -4,7 +4,7 @@ import t from 'tap'
 import { FAULT_KINDS } from './sim/faults.ts'
 import { simulate } from './sim/simulate.ts'
 
-t.test('whatever breaks: one value a position, no commit lost, no vote twice', async t => {
+t.test('under any faults: one value per position, no lost commit, no double vote', async t => {
   const seen = new Set<string>()
   for (let seed = 1; seed <= 4; seed++) {
     const { problems, confirmed, reads, size, leases } = await simulate({ seed, seconds: 6 })
@@ -34,7 +34,7 @@ t.test('members come and go, and bits flip, while processes crash', async t => {
   }
 })
 
-t.test('the same seed does the same', async t => {
+t.test('the same seed gives the same run', async t => {
   const once = () => simulate({ seed: 10, seconds: 5, level: 'debug', lines: 100_000 })
   const first = await once()
   t.ok(first.transcript.length > 50)

@@ -1,5 +1,5 @@
-// A disk that stands still for a while: memory for what waits for it is limited, no leader is deposed because of it, and its
-// replica catches up afterwards.
+// A stalled disk: queued writes use bounded memory, the leader stays, and the replica catches up
+// afterwards.
 
 import t from 'tap'
 import type { Clock } from '../../src/actors/clock.ts'
@@ -116,7 +116,7 @@ class Slow extends Ensemble<HeldDisk> {
   }
 }
 
-t.test('of a follower: little waits for it, and it catches up', async t => {
+t.test('a follower with a stalled disk queues little, and catches up', async t => {
   const e = new Slow()
   const writer = await e.begin()
   const slow = e.disk(2)
@@ -132,7 +132,7 @@ t.test('of a follower: little waits for it, and it catches up', async t => {
   t.equal(await e.count(2), 101)
 })
 
-t.test('of a follower that is needed: the leader waits for it, and still leads', async t => {
+t.test('the leader waits for a stalled follower that it needs, and keeps leading', async t => {
   const e = new Slow()
   const writer = await e.begin()
   const slow = e.disk(2)
@@ -147,7 +147,7 @@ t.test('of a follower that is needed: the leader waits for it, and still leads',
   t.equal(await e.count(2), 103)
 })
 
-t.test('of the leader: the leader waits, and goes on when its disk does', async t => {
+t.test('a leader with a stalled disk waits, and resumes with the disk', async t => {
   const e = new Slow()
   const writer = await e.begin()
   const [leader, other] = [e.disk(0), e.disk(1)]

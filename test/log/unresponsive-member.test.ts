@@ -1,4 +1,5 @@
-// One member hears everything and answers nothing, as a process that was stopped. The others do without it.
+// One member receives everything and never responds, like a stopped process. The others continue
+// without it.
 
 import t from 'tap'
 import { MemoryDisk } from '../../src/sim/memory-storage.ts'
@@ -14,7 +15,7 @@ async function running<D extends MemoryDisk>(size: number, disk?: () => D): Prom
   return e
 }
 
-t.test('a replica that missed much has it soon', async t => {
+t.test('a lagging replica catches up quickly', async t => {
   const e = await running(3)
   const writer = await e.elect(0)
   e.crash(2)
@@ -38,7 +39,7 @@ t.test('a replica that lost its disk recovers from the others', async t => {
   t.strictSame(await e.texts(4), texts(20))
 })
 
-t.test('a damaged value comes from the next one', async t => {
+t.test('a corrupt value is fetched from the next replica', async t => {
   const e = await running(3, () => new WatchedDisk())
   await e.append(await e.elect(2), ...texts(3))
   await e.world.advance(500)
@@ -49,7 +50,7 @@ t.test('a damaged value comes from the next one', async t => {
   t.strictSame(await e.texts(2), texts(3))
 })
 
-t.test('operators are told who is silent, and who takes this process for a stranger', async t => {
+t.test('the status shows unresponsive members, and those that reject this process', async t => {
   const e = new Ensemble(4, { replicas: [1, 2, 3].map(address) })
   // Process 2 was started with another list, and its replica has not recovered.
   e.members[1]!.replicas = [2, 3, 4].map(address)

@@ -1,4 +1,4 @@
-// The values that a replica has on disk: reading them, mending damaged ones, and telling them to others.
+// A replica's stored values: reading them, repairing corrupt ones, and serving them to peers.
 
 import t from 'tap'
 import { collectingLogger } from '../../src/base/log.ts'
@@ -87,7 +87,7 @@ t.test('a damaged value is written anew, as another replica has it', async t => 
   t.strictSame([log.messages('error').length, log.messages('info').length], [1, 1])
 })
 
-t.test('others are asked five times, and then the reader hears of the damage', async t => {
+t.test('a read fails after five attempts to fetch a corrupt value from peers', async t => {
   const other = has()
   const { values, sleeps } = made([write(0), write(1)], [1], [other])
   t.strictSame(await values.entries(0, 1), {
@@ -162,7 +162,7 @@ t.test(
   },
 )
 
-t.test('a replica takes nothing while its disk is behind, and says so now and then', async t => {
+t.test('a replica under backpressure accepts nothing, with a rate-limited warning', async t => {
   const storage = new KeptRecords()
   const log = collectingLogger()
   let now = 0

@@ -1,4 +1,4 @@
-// What a writer asks of its log: records that are appended in one turn go there together, as many as one request may have.
+// A writer batches the records appended in one event loop turn, up to the request limit.
 
 import t from 'tap'
 import type { LogRef } from '../../src/log/service.ts'

@@ -1,4 +1,4 @@
-// How many positions news of the log may name, and which delays kill policies name.
+// Limits on the positions in log notices, and the delays of kill policies.
 
 import t from 'tap'
 import * as v from 'valibot'
@@ -6,12 +6,12 @@ import { shutdownDelayMs, WITHOUT_DELAY } from '../../src/messages/kill-delay.ts
 import { Chosen, MAX_POSITIONS } from '../../src/messages/log.ts'
 import type { KillPolicy } from '../../src/messages/task.ts'
 
-t.test('news of chosen positions name at least one, and no more than a request may', async t => {
+t.test('a notice of chosen positions has at least one, and at most the request limit', async t => {
   const isValid = (count: number) => v.is(Chosen, { proposal: 1, from: 7, to: 6 + count })
   t.strictSame([0, 1, MAX_POSITIONS, MAX_POSITIONS + 1].map(isValid), [false, true, true, false])
 })
 
-t.test('the delay of whoever kills counts before that of the task', async t => {
+t.test("the kill request's delay overrides the task's", async t => {
   const ms = (count: number) => ({ nanoseconds: count * 1e6 })
   const cases: readonly (readonly [KillPolicy | undefined, number])[] = [
     [undefined, 9],

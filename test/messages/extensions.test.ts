@@ -1,4 +1,5 @@
-// Messages that Mesos does not have. Pages, commands, masters and agents of other versions read them, so they may grow, and lose nothing.
+// Messages that Mesos does not have. Other versions read them, so fields may be added but never
+// removed.
 
 import t from 'tap'
 import { OperationStatusAcknowledgement } from '../../src/messages/agent-registration.ts'
@@ -77,7 +78,7 @@ t.test('these messages keep their fields', async t => {
   }
 })
 
-t.test('questions of the master to agents about tasks', async t => {
+t.test("the master's task queries to agents", async t => {
   const { now, history } = usage.AgentUsage.entries
   const { command } = details.AgentTasks.entries
   const fields = [now, history, command].map(({ request, response }) =>

@@ -42,7 +42,7 @@ const examples: [string, Schema, unknown[]][] = [
   ),
 ]
 
-t.test('what Mesos says on the wire is taken as it is', async t => {
+t.test("accepts Mesos' wire messages unchanged", async t => {
   for (const [name, schema, messages] of examples) {
     for (const example of messages) {
       const decoded = overWire(example)
@@ -93,7 +93,7 @@ function plain(schema: Schema): Schema {
   }
 }
 
-t.test('fast equals dumb', async t => {
+t.test('the optimized implementation matches the naive one', async t => {
   const junk = fc.constantFrom<unknown>(
     undefined,
     null,

@@ -79,13 +79,13 @@ t.test('messages have the fields that released programs send and expect', async 
   }
 })
 
-t.test('what messages are made of has the released fields, too', async t => {
+t.test('nested types also have the released fields', async t => {
   for (const [name, released] of Object.entries(RELEASED_TYPES)) {
     t.strictSame(breaks(fieldsOf(schemas.get(name), names), released), [], name)
   }
 })
 
-t.test('a break is noticed', async t => {
+t.test('detects an incompatible change', async t => {
   const released = 'id name? limits?(cpus? mem)'
   t.strictSame(breaks('id name? limits?(cpus? mem gpus?) later?', released), [])
   t.strictSame(breaks('id name limits?(cpus? disk)', released), [

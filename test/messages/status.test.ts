@@ -1,4 +1,4 @@
-// The statuses of tasks: which states frameworks are told, what is remembered, and what is cut off.
+// Task statuses: the states reported to frameworks, history, and trimming.
 
 import t from 'tap'
 import { MAX_BYTES, whyTooLarge } from '../../src/messages/size.ts'

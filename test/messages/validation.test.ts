@@ -1,4 +1,5 @@
-// Messages between processes and answers to programs: one whole example of each, and whatever is wrong with one of its fields.
+// One complete example of each message and response, and every way in which one of its fields can
+// be invalid.
 
 import t from 'tap'
 import * as v from 'valibot'

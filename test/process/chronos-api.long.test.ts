@@ -126,7 +126,7 @@ t.test('each route answers the same below both bases, and through a standby', as
   t.equal((await curl('DELETE', `http://${standby}/scheduler/job/child`)).status, 204)
 })
 
-t.test('what is refused says why', async t => {
+t.test('rejections give a reason', async t => {
   const refused: readonly (readonly [string, string, unknown, RegExp])[] = [
     ['POST', '/iso8601', '{', /not valid JSON/],
     ['POST', '/iso8601', [], /must be an object/],
@@ -311,7 +311,7 @@ t.test('tasks are killed, report their progress, and end by themselves', async t
   t.match(await jobs.summary('nowhere'), { state: 'idle' })
 })
 
-t.test('a person runs a job by command, and reads what it said', async t => {
+t.test('the CLI runs a job and prints its output', async t => {
   await jobs.post({ name: 'says', schedule: LATER, command: 'echo hällo; exit 3', retries: 0 })
   const where = [`--master=${cluster.address}`, `--chronos=${jobs.members[1]}`]
   const run = cluster.command('mesos', ['job', 'run', 'says', ...where])

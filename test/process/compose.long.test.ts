@@ -1,4 +1,5 @@
-// A Compose file on a real cluster with a real Docker: deployed, changed without a gap, taken back, and without one of its services.
+// A Compose file on a real cluster with Docker: deployed, updated without downtime, rolled back,
+// and with one service removed.
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -45,7 +46,7 @@ interface Task {
   readonly ports: readonly number[]
 }
 
-t.test('a shop', { skip: why ?? false }, async t => {
+t.test('deploys, updates and rolls back a web shop', { skip: why ?? false }, async t => {
   const cluster = new RealCluster()
   const daemon = new DockerDaemon(join(cluster.dir, 'docker'), { hasNetworks: true })
   const shop = join(cluster.dir, 'shop')

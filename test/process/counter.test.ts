@@ -5,7 +5,7 @@ import { realCluster } from './real-cluster.ts'
 
 const MAIN = 'examples/counter/main'
 
-t.test('a counter fails, dies and comes back, and who is linked to it hears of each', async t => {
+t.test('linked clients are notified when a counter fails, dies and restarts', async t => {
   const real = realCluster(t)
   const server = real.command(MAIN, ['serve', '0'])
   const [, address] = await server.says(/counting at (\S+)/)

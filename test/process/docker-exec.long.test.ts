@@ -30,7 +30,7 @@ const sleeps = (seconds: number): boolean =>
     }
   })
 
-t.test("a way into Docker's containers", { skip: why ?? false }, async t => {
+t.test('executes commands in Docker containers', { skip: why ?? false }, async t => {
   const cluster = new RealCluster()
   const daemon = new DockerDaemon(join(cluster.dir, 'docker'))
   try {

@@ -63,7 +63,7 @@ function batch(
 }
 
 t.test(
-  "a scheduler hears the truth about Docker's containers, and nothing is left of them",
+  'Docker containers are reported accurately, and leave nothing behind',
   { skip: why ?? false },
   async t => {
     const cluster = new RealCluster()

@@ -35,7 +35,7 @@ const drainState = async (cluster: RealCluster): Promise<string | undefined> => 
   return (agent as { drain_info?: { state: string } } | undefined)?.drain_info?.state
 }
 
-t.test('an agent is drained through the deaths of itself and of the master', async t => {
+t.test('a drain completes although agent and master are killed', async t => {
   const cluster = new RealCluster()
   try {
     const [port = 0] = await freePorts(1)
@@ -104,7 +104,7 @@ t.test('an agent is drained through the deaths of itself and of the master', asy
   }
 })
 
-t.test('a machine that goes down has its agent end, and what it ran', async t => {
+t.test('taking a machine down terminates its agent and tasks', async t => {
   const cluster = new RealCluster()
   try {
     await cluster.startMaster()

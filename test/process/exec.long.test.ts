@@ -19,7 +19,7 @@ const contained =
     : []
 
 const PORT = 10_000 + (process.pid % 20_000)
-t.test('a way into tasks', async t => {
+t.test('executes commands in tasks and attaches to them', async t => {
   const cluster = new RealCluster()
   try {
     await cluster.startMaster()

@@ -47,7 +47,7 @@ scheduler.on('update', ({ status }) => {
 scheduler.on('sent_teardown', () => process.exit(0))
 `
 
-t.test('frameworks of others run their tasks over HTTP', async t => {
+t.test('third-party frameworks run tasks over HTTP', async t => {
   const real = realCluster(t)
   await real.startMaster()
   await real.startAgent()
@@ -63,7 +63,7 @@ t.test('frameworks of others run their tasks over HTTP', async t => {
   t.equal(ended.length, 2, 'both said that they are done')
 })
 
-t.test('a closed cluster serves who has a name and a password, and its own commands', async t => {
+t.test('a closed cluster serves authenticated clients and its own commands', async t => {
   const real = realCluster(t)
   const file = join(real.dir, 'credentials')
   // As Notepad saves it.
@@ -132,7 +132,7 @@ t.test('a server that would let nobody in does not start', async t => {
   t.notMatch(refused, 'sesame')
 })
 
-t.test('a page whose name was made to lead here changes nothing', async t => {
+t.test('a DNS rebinding request changes nothing', async t => {
   const real = realCluster(t)
   await real.startMaster(['--hostname=mesos.test', '--allowed_hosts=proxy.test'])
   const agent = await real.startAgent()

@@ -12,75 +12,71 @@ const ISOLATION = 'cgroups/cpu,cgroups/mem,cgroups/pids,namespaces/pid,namespace
 /** Takes 256 MB of memory, though the task has 64. */
 const HOG = `x=$(head -c 268435456 /dev/zero | tr '\\0' x)`
 
-t.test(
-  'a scheduler hears the truth about contained tasks, and nothing is left of them',
-  skip,
-  async t => {
-    const cluster = new RealCluster()
-    try {
-      await cluster.startMaster()
-      const agent = await cluster.startAgent(
-        'cpus:8;mem:2048;disk:10000',
-        '--launcher=linux',
-        `--isolation=${ISOLATION}`,
-        `--cgroups_root=${ROOT}`,
-        '--cgroups_limit_swap',
-      )
-      const commands = [
-        HOG,
-        'exit 3',
-        'kill -SEGV $$',
-        'test $(ls -d /proc/[0-9]* | wc -l) -lt 8',
-        'sleep 1000',
-      ]
-      const scheduler = new Batch(
-        [...commands, ...Array.from({ length: 40 }, () => 'true')],
-        {},
-        {
-          master: cluster.address,
-          cpus: 0.5,
+t.test('isolated tasks are reported accurately, and leave nothing behind', skip, async t => {
+  const cluster = new RealCluster()
+  try {
+    await cluster.startMaster()
+    const agent = await cluster.startAgent(
+      'cpus:8;mem:2048;disk:10000',
+      '--launcher=linux',
+      `--isolation=${ISOLATION}`,
+      `--cgroups_root=${ROOT}`,
+      '--cgroups_limit_swap',
+    )
+    const commands = [
+      HOG,
+      'exit 3',
+      'kill -SEGV $$',
+      'test $(ls -d /proc/[0-9]* | wc -l) -lt 8',
+      'sleep 1000',
+    ]
+    const scheduler = new Batch(
+      [...commands, ...Array.from({ length: 40 }, () => 'true')],
+      {},
+      {
+        master: cluster.address,
+        cpus: 0.5,
+      },
+    )
+    await cluster.run(scheduler)
+    await until(
+      () => scheduler.count('TASK_FINISHED') === 41,
+      'the good ones have finished',
+      60_000,
+    )
+    await until(() => scheduler.count('TASK_FAILED') === 3, 'the others have failed')
+    const end = (id: string) => scheduler.statuses.get(id)!.at(-1)!
+    t.match(end('t0'), {
+      reason: 'REASON_CONTAINER_LIMITATION_MEMORY',
+      message: /^Memory limit exceeded: Requested: 64MB Maximum Used: 6\dMB/,
+      limitation: { resources: [{ name: 'mem', scalar: { value: 64 } }] },
+    })
+    t.equal(end('t1').message, 'Command exited with status 3')
+    t.equal(end('t2').message, 'Command terminated with signal Segmentation fault')
+    t.equal(scheduler.last('t4'), 'TASK_RUNNING', 'its neighbours have nothing to do with it')
+    await until(() => containers().length === 1, 'the others are gone')
+    const statistics = await fetch(`http://${agentAddress(agent.output)}/monitor/statistics`)
+    t.match(await statistics.json(), [
+      {
+        executor_id: 't4',
+        source: 't4',
+        statistics: {
+          cpus_soft_limit: 0.5,
+          mem_limit_bytes: 64 * 2 ** 20,
+          mem_total_bytes: Number,
         },
-      )
-      await cluster.run(scheduler)
-      await until(
-        () => scheduler.count('TASK_FINISHED') === 41,
-        'the good ones have finished',
-        60_000,
-      )
-      await until(() => scheduler.count('TASK_FAILED') === 3, 'the others have failed')
-      const end = (id: string) => scheduler.statuses.get(id)!.at(-1)!
-      t.match(end('t0'), {
-        reason: 'REASON_CONTAINER_LIMITATION_MEMORY',
-        message: /^Memory limit exceeded: Requested: 64MB Maximum Used: 6\dMB/,
-        limitation: { resources: [{ name: 'mem', scalar: { value: 64 } }] },
-      })
-      t.equal(end('t1').message, 'Command exited with status 3')
-      t.equal(end('t2').message, 'Command terminated with signal Segmentation fault')
-      t.equal(scheduler.last('t4'), 'TASK_RUNNING', 'its neighbours have nothing to do with it')
-      await until(() => containers().length === 1, 'the others are gone')
-      const statistics = await fetch(`http://${agentAddress(agent.output)}/monitor/statistics`)
-      t.match(await statistics.json(), [
-        {
-          executor_id: 't4',
-          source: 't4',
-          statistics: {
-            cpus_soft_limit: 0.5,
-            mem_limit_bytes: 64 * 2 ** 20,
-            mem_total_bytes: Number,
-          },
-        },
-      ])
-      agent.kill('SIGKILL')
-      await until(() => !existsSync(groupAt('memory', ROOT)), 'its guard has removed all groups')
-      const isGone = (name: string): boolean => !existsSync(`${HIERARCHY}/${name}/${ROOT}`)
-      await until(() => readdirSync(HIERARCHY).every(isGone), 'all')
-    } finally {
-      t.same(await cluster.stop(), [], 'no process is left behind')
-    }
-  },
-)
+      },
+    ])
+    agent.kill('SIGKILL')
+    await until(() => !existsSync(groupAt('memory', ROOT)), 'its guard has removed all groups')
+    const isGone = (name: string): boolean => !existsSync(`${HIERARCHY}/${name}/${ROOT}`)
+    await until(() => readdirSync(HIERARCHY).every(isGone), 'all')
+  } finally {
+    t.same(await cluster.stop(), [], 'no process is left behind')
+  }
+})
 
-t.test('agents that were told nothing hold their tasks, side by side', skip, async t => {
+t.test('agents with default flags isolate their tasks side by side', skip, async t => {
   const cluster = new RealCluster()
   const root = `mesos_test_${process.pid}_shared`
   const groups = (): string[] =>

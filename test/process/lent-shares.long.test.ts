@@ -1,4 +1,5 @@
-// One framework fills the cluster while another one sleeps. The sleeper wakes, and has its share, although no task ends by itself.
+// One framework fills the cluster while another is idle. The idle one then gets its share back,
+// although no task ends by itself.
 
 import t from 'tap'
 import {
@@ -46,7 +47,7 @@ class Team extends Scheduler {
   }
 }
 
-t.test('a share that sleeps is lent, and is back soon after its owner wakes', async t => {
+t.test('an unused share is lent, and returned soon after its owner needs it', async t => {
   const real = realCluster(t)
   await real.startMaster()
   await real.startAgent('cpus:4;mem:4096;disk:1000;ports:[31000-31999]')

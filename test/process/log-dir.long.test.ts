@@ -16,7 +16,7 @@ t.test('the last lines before the end are in the file', async t => {
   t.equal(readFileSync(join(directory, 'mesos-master.INFO'), 'utf8'), real.master.stderr)
 })
 
-t.test('a master serves, and ends, while the disk with its log takes nothing', async t => {
+t.test('a master serves and exits even if its log disk accepts no writes', async t => {
   const real = realCluster(t)
   const directory = join(real.dir, 'logs')
   mkdirSync(directory)

@@ -1,11 +1,12 @@
-// The leading master of three is killed; the next one stands still, and ends because another one leads meanwhile.
+// The leader of three masters is killed. Its successor is paused, and exits because another master
+// took over.
 
 import t from 'tap'
 import { Batch } from '../cluster/batch.ts'
 import { Ensemble } from './ensemble.ts'
 import { until } from './real-cluster.ts'
 
-t.test('the leader is killed, then stands still: tasks and framework go on', async t => {
+t.test('tasks and framework survive a killed leader, then a paused one', async t => {
   const e = new Ensemble()
   const { cluster } = e
   try {

@@ -191,17 +191,14 @@ t.test('an actor of a running process is recorded, and replayed in a test', asyn
   t.ok((await replay(record, registrar({ storeTimeoutMs: 1 }))).departure)
 })
 
-t.test(
-  'a record that cannot be written is complained of, and the process ends as ever',
-  async t => {
-    const real = realCluster(t)
-    const env = { LIBPROCESS_RECORD: 'master', LIBPROCESS_RECORD_DIR: join(real.dir, 'none') }
-    const args = ['--ip=127.0.0.1', '--port=0', `--work_dir=${real.dir}`]
-    const master = real.command('mesos-master', args, env)
-    await master.says(/leading/)
-    master.kill('SIGTERM')
-    await master.exited
-    t.equal(master.exit?.code, 0)
-    t.match(master.stderr, /the record could not be written recorded=master error="ENOENT/)
-  },
-)
+t.test('a failed recording is logged, and the process exits normally', async t => {
+  const real = realCluster(t)
+  const env = { LIBPROCESS_RECORD: 'master', LIBPROCESS_RECORD_DIR: join(real.dir, 'none') }
+  const args = ['--ip=127.0.0.1', '--port=0', `--work_dir=${real.dir}`]
+  const master = real.command('mesos-master', args, env)
+  await master.says(/leading/)
+  master.kill('SIGTERM')
+  await master.exited
+  t.equal(master.exit?.code, 0)
+  t.match(master.stderr, /the record could not be written recorded=master error="ENOENT/)
+})

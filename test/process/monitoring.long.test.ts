@@ -56,13 +56,13 @@ const TROUBLE: Readonly<
   MesosClusterFull: { master_cpus_percent: ['0.95x600', '0.5x600'] },
 }
 
-t.test('the text for Prometheus is in order', { skip }, async t => {
+t.test('the Prometheus metrics text is valid', { skip }, async t => {
   for (const text of await told(realCluster(t))) {
     t.strictSame(promtool(['check', 'metrics'], text), { status: 0, said: '' })
   }
 })
 
-t.test('the files are in order', { skip }, async t => {
+t.test('the monitoring files are valid', { skip }, async t => {
   for (const [what, file] of [
     ['config', 'prometheus.yml'],
     ['rules', 'alerts.yml'],
@@ -72,7 +72,7 @@ t.test('the files are in order', { skip }, async t => {
   }
 })
 
-t.test('each alert fires in its trouble, and not without it', { skip }, async t => {
+t.test('each alert fires under its condition, and not otherwise', { skip }, async t => {
   const rules = promtool(['check', 'rules', `${FOLDER}/alerts.yml`]).said
   t.match(rules, `${Object.keys(TROUBLE).length} rules found`, 'each alert is tried')
   const tests = Object.entries(TROUBLE).flatMap(([alert, series]) =>

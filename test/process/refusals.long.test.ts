@@ -12,7 +12,7 @@ async function outcome(on: RealCluster, name: string, args: readonly string[]) {
   return { status: command.exit?.code, said: command.stderr, printed: command.stdout }
 }
 
-t.test('all that is wrong with flags is said at once', async t => {
+t.test('all flag errors are reported together', async t => {
   const real = realCluster(t)
   const { status, said } = await outcome(real, 'mesos-master', [
     '--prot=5050',

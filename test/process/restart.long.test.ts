@@ -31,7 +31,7 @@ const status = (n: number): number => n % 4
 const script = (n: number): string => `sleep ${((n * 7) % 30) / 10}; exit ${status(n)}`
 
 for (const { name, flags, ...skip } of launchers) {
-  t.test(`${name}: no task is lost, none ends twice, none otherwise than it did`, skip, async t => {
+  t.test(`${name}: every task ends exactly once, with its real outcome`, skip, async t => {
     const cluster = new RealCluster()
     try {
       await cluster.startMaster()

@@ -66,7 +66,7 @@ async function scene(t: Test) {
   return { real, old, next, agent, startAgent, restartMaster, end, cleanUp, ...say }
 }
 
-t.test('step by step: everybody is connected all the time', async t => {
+t.test('gradual rotation: all processes stay connected', async t => {
   const s = await scene(t)
   const both = [`--cluster_secret=${s.next}`, `--old_cluster_secret=${s.old}`]
   await s.restartMaster(...both)
@@ -91,7 +91,7 @@ t.test('step by step: everybody is connected all the time', async t => {
   await s.cleanUp(agent)
 })
 
-t.test('at once: the framework is away, and its tasks go on', async t => {
+t.test('immediate rotation: the framework disconnects, and its tasks keep running', async t => {
   const s = await scene(t)
   await s.end(s.agent)
   await s.restartMaster(`--cluster_secret=${s.next}`)

@@ -1,11 +1,11 @@
-// The commands around tasks on a real cluster: what runs, its files, its output until the end, and an end by an operator.
+// The task commands on a real cluster: listing tasks, reading files, following output, and killing.
 
 import { createHash } from 'node:crypto'
 import t from 'tap'
 import { freePorts } from '../../bench/ports.ts'
 import { realCluster, until } from './real-cluster.ts'
 
-t.test('an evening at the desk', async t => {
+t.test('an operator lists, inspects, follows and kills tasks', async t => {
   const cluster = realCluster(t)
   await cluster.startMaster()
   const [port = 0] = await freePorts(1)

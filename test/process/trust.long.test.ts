@@ -99,7 +99,7 @@ t.test('a secured agent does not take an open master for its own', async t => {
   t.strictSame((await real.state()).slaves, [])
 })
 
-t.test('a secret that is too short, missing, or open to all eyes', async t => {
+t.test('a secret that is too short, missing, or world-readable', async t => {
   const { real, file, flag } = secured(t)
   const short = real.command('mesos-agent', ['--master=a:1', '--cluster_secret=hunter2'])
   await short.exited

@@ -122,7 +122,7 @@ const hasVolume = ({ resources = [] }: Offer): boolean =>
   resources.some(resource => resource.disk?.persistence?.id === 'data')
 
 for (const { name, flags, ...skip } of launchers) {
-  t.test(`${name}: data outlives agent and task, and goes when it is to go`, skip, async t => {
+  t.test(`${name}: data outlives agent and task, and is deleted with its volume`, skip, async t => {
     const cluster = new RealCluster()
     const work = join(cluster.dir, 'agent')
     const data = join(work, 'volumes/roles/db/data')

@@ -215,7 +215,7 @@ t.test('replicas of a log that ZooKeeper lists, without a master', async t => {
   }
 })
 
-t.test('a leader stands still; ZooKeeper stands still, and is restarted', async t => {
+t.test('a leader is paused; ZooKeeper is paused and restarted', async t => {
   const commands = [...Array.from({ length: 2 }, () => 'sleep 40'), 'true', 'true']
   await running(commands, async (e, scheduler, first) => {
     const paused = e.masters.get(first)!

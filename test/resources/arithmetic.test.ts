@@ -330,7 +330,7 @@ t.test('a reservation keeps its labels in both forms, and gains no empty fields'
   t.end()
 })
 
-t.test('a quantity covers its like, and nothing is left of it', t => {
+t.test('a quantity contains an equal one, with no remainder', t => {
   const some = parseQuantities('cpus:1; ')
   t.ok(covers(some, some))
   t.equal(subtractQuantities(some, some).size, 0)

@@ -91,7 +91,7 @@ function operationOn(resource: Resource, grows: boolean): [OfferOperation, Offer
   ]
 }
 
-t.test('whatever is reserved and made into volumes, nothing is lost or doubled', async t => {
+t.test('reserving and creating volumes neither loses nor duplicates resources', async t => {
   const step = fc.tuple(fc.nat(50), fc.double({ min: 0.1, max: 1, noNaN: true }), fc.boolean())
   fc.assert(
     fc.property(fc.array(step, { maxLength: 12 }), steps => {
@@ -114,7 +114,7 @@ t.test('whatever is reserved and made into volumes, nothing is lost or doubled',
   )
 })
 
-t.test('what is not there cannot be converted', async t => {
+t.test('missing resources cannot be converted', async t => {
   const reserved = parseResources('cpus:5').list()
   const resources = reserved.map(it => ({
     ...it,
@@ -213,7 +213,7 @@ const OPERATIONS: readonly (readonly [OfferOperation, Resource[], string, string
   ],
 ]
 
-t.test('what each operation takes, and what it puts in its place', t => {
+t.test('each operation consumes and produces the right resources', t => {
   for (const [operation, named, from, to] of OPERATIONS) {
     const conversion = convert(operation)
     if ('error' in conversion) throw new Error(conversion.error)

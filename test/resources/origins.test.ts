@@ -68,7 +68,7 @@ t.test('a refined reservation has an age of its own', t => {
   t.end()
 })
 
-t.test('what was there before anybody took notes stays without an age', t => {
+t.test('reservations that predate tracking have no age', t => {
   const resources = Resources.of([reserved(10, 'eng')])
   const old: Held = { resources: resources.add(parseResources('disk:90')), origins: [] }
   t.strictSame(after(old, reserve(reserved(5, 'eng'))).told, [])

@@ -106,7 +106,7 @@ t.test('laws of addition and subtraction', async t => {
   )
 })
 
-t.test('fast equals dumb', async t => {
+t.test('the optimized implementation matches the naive one', async t => {
   fc.assert(
     fc.property(list, list, (x, y) => {
       const [a, b] = [Resources.of(x), Resources.of(y)]
@@ -173,7 +173,7 @@ t.test('three decimals count, without drift', async t => {
   t.equal(cpus(1).scalars().get('cpus'), 1000)
 })
 
-t.test('both reservation forms are one', async t => {
+t.test('both reservation formats are equivalent', async t => {
   const at = (fields: Partial<Resource>) =>
     Resources.of([{ name: 'cpus', type: 'SCALAR', scalar: { value: 1 }, ...fields }])
   t.ok(at({ role: '*' }).equals(at({})))
@@ -221,7 +221,7 @@ t.test('filters and groups', async t => {
   )
 })
 
-t.test('volumes are whole', async t => {
+t.test('volumes are indivisible', async t => {
   const make = (value: number, fields: Partial<Resource> = {}): Resource => ({
     name: 'disk',
     type: 'SCALAR',

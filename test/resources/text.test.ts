@@ -48,7 +48,7 @@ const cpus = (value: number, fields: Partial<Resource> = {}): Resource => ({
   ...fields,
 })
 
-t.test('the text of flags', async t => {
+t.test('parses resources from flags', async t => {
   const text = 'cpus:24;gpus:2;mem:24576;ports:[21000-24000,30000-34000];bugs(debug_role):{a,b,c}'
   const resources = parseResources(text)
   t.equal(resources.get('mem'), 24576)
@@ -70,7 +70,7 @@ t.test('the text of flags', async t => {
   t.ok(parseResources(json).equals(parseResources('cpus(a):2')), 'JSON, numbers as text too')
 })
 
-t.test('what is wrong with a text is said', async t => {
+t.test('reports syntax errors', async t => {
   const wrong: [string, RegExp][] = [
     ['cpus:-1', /'cpus:-1': '-1' is negative/],
     ['cpus:nan', /'nan' is not a finite number/],
@@ -121,7 +121,7 @@ t.test('what is wrong with a text is said', async t => {
   t.equal(parseAgentResources('cpus:1;cpus(a):2').length, 2)
 })
 
-t.test('what is written is read again', async t => {
+t.test('formatted resources parse back', async t => {
   const names = fc.constantFrom('cpus', 'mem', 'odd name', 'a:b')
   const stack = fc.constantFrom<NonNullable<Resource['reservations']>>(
     [],
@@ -284,7 +284,7 @@ t.test('a task in /state', async t => {
   })
 })
 
-t.test('text for people', async t => {
+t.test('human-readable formatting', async t => {
   const reservations: Resource['reservations'] = [
     { type: 'DYNAMIC', role: 'a', principal: 'p', labels: { labels: [{ key: 'k', value: 'v' }] } },
   ]
@@ -339,7 +339,7 @@ t.test('roles', async t => {
   )
 })
 
-t.test('well-formed or not', async t => {
+t.test('validates resources', async t => {
   const disk = (fields: Partial<Resource>): Resource => ({
     name: 'disk',
     type: 'SCALAR',
@@ -436,7 +436,7 @@ t.test('well-formed or not', async t => {
   )
 })
 
-t.test('the form of before refinement', async t => {
+t.test('the pre-refinement reservation format', async t => {
   t.same(toPreRefinement(cpus(1)), cpus(1, { role: '*' }))
   t.same(
     toPreRefinement(cpus(1, { reservations: [{ type: 'STATIC', role: 'a' }] })),
@@ -498,7 +498,7 @@ t.test('limits have a fixed order, and 0 is one', t => {
   t.end()
 })
 
-t.test('limits of a task are for what it asks for, and not below that', t => {
+t.test("a task's limits must match its requests, and not be lower", t => {
   const asked = parseResources('cpus:1;mem:64')
   const limit = (value: number) => ({ value })
   for (const [limits, resources, reason] of [

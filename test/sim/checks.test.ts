@@ -1,4 +1,4 @@
-// Where the checks of an exploration draw their lines: what they refuse, and what they let pass.
+// Boundary cases of the exploration's checks: what they reject and what they accept.
 
 import { deepEqual } from 'node:assert/strict'
 import t from 'tap'
@@ -50,7 +50,7 @@ function ledgerOf(words: readonly Word[], how: Partial<LedgerTask> = {}, agentId
   return ledger
 }
 
-t.test('an end that differs from the truth needs an excuse', async t => {
+t.test('a reported end that differs from the real one needs a known cause', async t => {
   const UNTRUE = 'it really ended as TASK_FINISHED'
   const back = { state: 'TASK_KILLED', reason: 'REASON_CONTAINER_PREEMPTED' } as const
   const killed = (more: Partial<TaskStatus>): Word => ({ state: 'TASK_KILLED', ...more })
@@ -182,7 +182,7 @@ async function audited() {
   return { cluster, books, lists, storage, problems, m, agent, framework }
 }
 
-t.test('lists that have missed a change of the books are noticed', async t => {
+t.test('detects lists that missed a state change', async t => {
   const { lists, m, agent, framework } = await audited()
   const { task } = framework.tasks.get('t0')!
   Object.assign(task, { state: 'TASK_FAILED' })
@@ -195,7 +195,7 @@ t.test('lists that have missed a change of the books are noticed', async t => {
   t.notMatch(lists.look().join(), /\/list\//, 'a new master begins with new lists')
 })
 
-t.test('the books of an agent are checked after each word with the allocator', async t => {
+t.test("an agent's state is checked after each allocator call", async t => {
   const { books, m, agent } = await audited()
   const { allocator } = m
   const none = Resources.empty

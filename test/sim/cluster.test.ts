@@ -115,7 +115,7 @@ t.test('tasks of a simulated executor end as their names say, or with the execut
   }
 })
 
-t.test('a master that is cut off hears nobody until it is connected again', async t => {
+t.test('a partitioned master receives nothing until it is reconnected', async t => {
   const cluster = new SimulatedCluster()
   t.strictSame(cluster.tasks, [])
   const batch = cluster.run(new Batch(['sleep 5']))

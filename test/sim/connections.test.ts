@@ -92,7 +92,7 @@ t.test('a dial that is given up on its way opens nothing', async t => {
   }
 })
 
-t.test('each side hears of an end once, and of nothing after it', async t => {
+t.test('each side is notified of a close once, and of nothing after it', async t => {
   const { network, ends, send, after } = await connected()
   send('B', 1)
   ends.A!.close('first')

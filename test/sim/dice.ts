@@ -1,4 +1,4 @@
-// Chance that a test decides.
+// Randomness that a test controls.
 
 import { SeededRandom } from '../../src/base/random.ts'
 

@@ -1,4 +1,4 @@
-// A dummy of a cluster, which writes down what faults do to it, and when.
+// A fake cluster that records which faults are applied to it, and when.
 
 import { type Cluster, MASTER } from '../../src/sim/cluster.ts'
 import { FAULT_KINDS, type FaultKind, Faults } from '../../src/sim/faults.ts'

@@ -1,4 +1,5 @@
-// An exploration heeds each of its checks, strikes as often as it says, and tells how to repeat it.
+// An exploration runs all its checks, injects faults at the stated rate, and reports how to
+// reproduce a run.
 
 import t, { type Test } from 'tap'
 import { StateCheck } from '../../src/sim/state-check.ts'
@@ -67,7 +68,7 @@ t.test('a report says how to repeat its run, and a seed chooses a part of the fa
   t.ok(chosen > 0.35 && chosen < 0.5, `${chosen} of all kinds`)
 })
 
-t.test('the first step with a problem is the last, and every check is heard', async t => {
+t.test('a run stops at the first step with a problem, and reports all checks', async t => {
   replace(t, StateCheck, 'lookAtAll', () => () => ['books'])
   replace(t, ListsCheck, 'look', () => () => ['lists'])
   replace(
@@ -116,7 +117,7 @@ t.test('the first step with a problem is the last, and every check is heard', as
   t.strictSame([problems.length, virtualMs], [20, 100])
 })
 
-t.test('faults strike through the whole time, and more of them at many agents', async t => {
+t.test('faults are injected throughout the run, and more in larger clusters', async t => {
   const strikes: string[] = []
   let looks = 0
   replace(t, Faults, 'strike', () => at => void strikes.push(at!))

@@ -1,4 +1,5 @@
-// The simulator's exploration in its short form. found.long.test.ts repeats the seeds that found something.
+// A short exploration by the simulator. regression-seeds.long.test.ts repeats the seeds that found
+// bugs.
 
 import t from 'tap'
 import { explore } from '../../src/sim/exploration.ts'
@@ -10,7 +11,7 @@ import { TaskRuns } from '../../src/sim/task-runs.ts'
 import type { TaskState } from '../../src/messages/status.ts'
 
 for (const seed of [2, 3]) {
-  t.test(`whatever breaks, all holds and all ends (seed ${seed})`, async t => {
+  t.test(`invariants hold and all tasks end under any faults (seed ${seed})`, async t => {
     const report = await explore({ seed, minutes: 1 })
     t.strictSame(report.problems, [], report.replay)
     t.ok(report.tasks > 0, `${report.tasks} tasks ran`)
@@ -35,7 +36,7 @@ for (const seed of [1]) {
   )
 }
 
-t.test('the same seed explores the same', async t => {
+t.test('the same seed gives the same exploration', async t => {
   const once = () => explore({ seed: 7, minutes: 0.5, transcriptLines: 100_000 })
   const first = await once()
   t.strictSame(await once(), first)
@@ -44,7 +45,7 @@ t.test('the same seed explores the same', async t => {
   t.notSame(transcript, first.transcript)
 })
 
-t.test('what is taken twice, or is where nothing is, is noticed', async t => {
+t.test('detects resources that are allocated twice or do not exist', async t => {
   const amounts = (cpus: number) => ({ cpus, mem: 10 })
   const task = (id: string, slave_id: string) => ({
     id,
@@ -86,7 +87,7 @@ t.test('what is taken twice, or is where nothing is, is noticed', async t => {
   ])
 })
 
-t.test('what is held although nothing runs is noticed', t => {
+t.test('detects resources that are held although nothing runs', t => {
   const resources = { cpus: 4, mem: 20 }
   const slave = (id: string, used: number, offered: number) => ({
     id,
@@ -116,7 +117,7 @@ t.test('what is held although nothing runs is noticed', t => {
   t.end()
 })
 
-t.test('the last word on a task is held against what happened', t => {
+t.test("a task's final status is compared with its real outcome", t => {
   const nothing = { slaves: [], frameworks: [], completed_frameworks: [] }
   const runtime = {} as AgentHost['runtime']
   const host = { address: 'a:1', runtime } as AgentHost
@@ -182,7 +183,7 @@ t.test('a process that is killed from outside is a fault among others', async t 
   t.match(report.transcript.join('\n'), /process \d+ on \S+ is killed from outside/)
 })
 
-t.test('an exploration says what does not hold, and what it cannot go on with', async t => {
+t.test('an exploration reports violations and fatal errors', async t => {
   const state = Object.getOwnPropertyDescriptor(Cluster.prototype, 'state')!
   t.teardown(() => Object.defineProperty(Cluster.prototype, 'state', state))
   Cluster.prototype.state = async function () {

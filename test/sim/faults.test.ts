@@ -1,4 +1,5 @@
-// Each fault of machines and of the network strikes, and heals after its time. An exploration without that would prove nothing.
+// Each host and network fault takes effect and heals after its duration. Otherwise an exploration
+// would prove nothing.
 
 import t from 'tap'
 import { UserError } from '../../src/base/errors.ts'
@@ -67,7 +68,7 @@ const CASES: readonly Case[] = [
     [0, 'duplicate'], [10_000, 'no duplicate'], [10_000, 'reset', B]],
 ]
 
-t.test('a fault strikes, says so, and heals after its time', async t => {
+t.test('a fault is injected, logged, and healed after its duration', async t => {
   for (const [kind, throws, note, ...deeds] of CASES) {
     const dummy = new Dummy().hit(kind, ...throws)
     t.strictSame(await dummy.deeds(), deeds, note)
@@ -76,7 +77,7 @@ t.test('a fault strikes, says so, and heals after its time', async t => {
   }
 })
 
-t.test('what is down already does not crash, and what is up again does not start', async t => {
+t.test('a stopped process does not crash, and a running one is not restarted', async t => {
   const dummy = new Dummy()
   dummy.down.add(MASTER).add(A)
   dummy.schedulers.length = 0
@@ -109,7 +110,7 @@ t.test('one of the living processes is killed from outside', async t => {
   t.strictSame(ended, [8])
 })
 
-t.test('checkpoints wait for a time, which a second strike does not change', async t => {
+t.test('checkpoints stall for a duration that a second fault does not change', async t => {
   const dummy = new Dummy().hit('slow checkpoints', 0, 0.5).hit('slow checkpoints', 0, 0)
   const { checkpoints } = dummy.agents[0]!
   let isReleased = false
@@ -139,7 +140,7 @@ t.test('only messages that their senders repeat come twice', async t => {
   t.notOk(dummy.takes(MASTER, A, undefined, 0))
 })
 
-t.test('half of the strikes wait for a message, which passes unharmed', async t => {
+t.test('half of the faults are triggered by a message, which is still delivered', async t => {
   const dummy = new Dummy(['reset'])
   dummy.dice.load(0, 0.49, 0)
   dummy.faults.strike()
@@ -156,7 +157,7 @@ t.test('half of the strikes wait for a message, which passes unharmed', async t 
   t.equal(dummy.notes[1], `(when ${REGISTER} passed)`)
 })
 
-t.test('a strike whose message does not come is given up', async t => {
+t.test('a fault whose trigger message never comes is abandoned', async t => {
   const dummy = new Dummy(['reset'])
   dummy.faults.strike()
   t.strictSame(await dummy.deeds(), [
@@ -166,7 +167,7 @@ t.test('a strike whose message does not come is given up', async t => {
   t.equal(dummy.faults.struck.size, 0)
 })
 
-t.test('further strikes at a large cluster spare its only master', async t => {
+t.test('extra faults in a large cluster spare its only master', async t => {
   const struck = (at: 'any' | 'one', ...kinds: FaultKind[]): FaultKind[] => {
     const { dice, faults } = new Dummy(kinds)
     dice.load(0, 0)
@@ -194,7 +195,7 @@ t.test('a master may end itself only for a store that a fault has hindered', asy
   t.strictSame(await dummy.deeds(), [[2_000, 'bootMaster']], 'it is started once')
 })
 
-t.test('calm mends everything at once, and nothing strikes or heals after it', async t => {
+t.test('ending the fault phase heals everything immediately, and nothing follows', async t => {
   const dummy = new Dummy()
   dummy.answer = () => 'never'
   dummy.hit('master crash').hit('agent crash', 0).hit('duplicates').hit('lost messages')
@@ -230,7 +231,7 @@ t.test('calm mends everything at once, and nothing strikes or heals after it', a
   )
 })
 
-t.test('calm leaves a running master, and checkpoints that go on, as they are', async t => {
+t.test('ending the fault phase leaves a running master and working checkpoints alone', async t => {
   const dummy = new Dummy()
   await dummy.hit('slow checkpoints').deeds()
   dummy.notes.length = 0

@@ -373,7 +373,7 @@ t.test('a process writes, and ends once: by itself or by a signal that it heeds'
   await t.rejects(launch('more', ''), /EAGAIN/)
 })
 
-t.test('a parent that stands still hears of ends later, and a dead one starts nothing', async t => {
+t.test('a paused parent is notified of exits later, and a dead one starts nothing', async t => {
   const { clock, processes, launch } = machineOf({ launchMs: 5 })
   const parent = clock.fork()
   processes.parent = parent
@@ -423,7 +423,7 @@ t.test('the next agent finds the containers that survived, and the ends it misse
   t.strictSame([processes.alive, processes.remembered], [0, []])
 })
 
-t.test('probes find all well, or wait until they are given up', async t => {
+t.test('probes succeed, or hang until they are aborted', async t => {
   const probes = new VirtualProbes()
   const stop = new AbortController()
   let begun = 0

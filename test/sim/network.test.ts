@@ -107,7 +107,7 @@ t.test('what is not read stays with its sender, and an end comes behind it', asy
   t.strictSame(got, ['0', '1', '2', '3', '4', 'the end'])
 })
 
-t.test('a link is whole when the last of its cuts is mended', async t => {
+t.test('a link is restored when its last cut heals', async t => {
   const { clock, network, got, send } = await pair()
   const one = network.partition([A], [B, C])
   const other = network.partition([B], [A])
@@ -171,7 +171,7 @@ t.test('a device that is lost is noticed on its own side only', async t => {
   t.strictSame([got, closed], [[], ['network is down']])
 })
 
-t.test('what a network did it does again from its tape, whatever its seed', async t => {
+t.test('a recorded network replays identically, whatever its seed', async t => {
   const run = async (seed: number, replay?: NetworkTape) => {
     const { clock, network, got, send } = await pair({ seed }, replay)
     const tape = network.record()
@@ -241,32 +241,29 @@ t.test('messages are lost by protocol, name, sender, receiver and content', asyn
   })
 })
 
-t.test(
-  'recorded messages are sent again when asked for, over the connection of the hour',
-  async t => {
-    await withStage(t, async ({ world, probe }) => {
-      const far = probe(B)
-      const { probe: near } = probe(A)
-      const say = async (text: string) => {
-        near.chat(far.pid).tell('note', { text })
-        await world.advance(10)
-      }
-      const recording = world.network.keep(({ message }) => message === Chat.wire.note)
-      await say('one')
-      await say('two')
-      recording.stop()
-      await say('three')
-      world.network.reset(B)
+t.test('recorded messages are resent on request over the current connection', async t => {
+  await withStage(t, async ({ world, probe }) => {
+    const far = probe(B)
+    const { probe: near } = probe(A)
+    const say = async (text: string) => {
+      near.chat(far.pid).tell('note', { text })
       await world.advance(10)
-      t.equal(recording.replay(), 0, 'there is no connection')
-      await say('four')
-      t.equal(recording.replay(), 2)
-      await world.advance(10)
-      t.equal(recording.count, 2)
-      t.strictSame(far.probe.heard, ['one', 'two', 'three', 'four', 'one', 'two'])
-    })
-  },
-)
+    }
+    const recording = world.network.keep(({ message }) => message === Chat.wire.note)
+    await say('one')
+    await say('two')
+    recording.stop()
+    await say('three')
+    world.network.reset(B)
+    await world.advance(10)
+    t.equal(recording.replay(), 0, 'there is no connection')
+    await say('four')
+    t.equal(recording.replay(), 2)
+    await world.advance(10)
+    t.equal(recording.count, 2)
+    t.strictSame(far.probe.heard, ['one', 'two', 'three', 'four', 'one', 'two'])
+  })
+})
 
 t.test('what one connection carried comes once more with the next', async t => {
   await withStage(t, async ({ world, probe }) => {
@@ -289,27 +286,24 @@ t.test('what one connection carried comes once more with the next', async t => {
   })
 })
 
-t.test(
-  'what was said to a process that has died does not come to the next one at its address',
-  async t => {
-    await withStage(t, async ({ world, probe, restart }) => {
-      const { pid } = probe(B)
-      const { probe: near } = probe(A)
-      const say = async (text: string) => {
-        near.chat(pid).tell('note', { text })
-        await world.advance(10)
-      }
-      world.network.duplicate(({ message }) => message === Chat.wire.note)
-      await say('one')
-      restart(B)
+t.test('messages to a dead process do not reach its successor at the same address', async t => {
+  await withStage(t, async ({ world, probe, restart }) => {
+    const { pid } = probe(B)
+    const { probe: near } = probe(A)
+    const say = async (text: string) => {
+      near.chat(pid).tell('note', { text })
       await world.advance(10)
-      const next = probe(B)
-      await say('two')
-      await say('three')
-      t.strictSame(next.probe.heard, ['two', 'three'])
-    })
-  },
-)
+    }
+    world.network.duplicate(({ message }) => message === Chat.wire.note)
+    await say('one')
+    restart(B)
+    await world.advance(10)
+    const next = probe(B)
+    await say('two')
+    await say('three')
+    t.strictSame(next.probe.heard, ['two', 'three'])
+  })
+})
 
 t.test('a name that points elsewhere is followed when it is looked up again', async t => {
   const NAME = 'service.example:5050'

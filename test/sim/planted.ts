@@ -1,5 +1,4 @@
-// Builds a simulation with a bug in it: from the same sources, of which a few words are changed while they are
-// bundled.
+// Builds a simulation with an injected bug, by patching the sources while they are bundled.
 
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'

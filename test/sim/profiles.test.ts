@@ -416,7 +416,7 @@ t.test('a keeper makes, uses, shrinks and destroys volumes', async t => {
   }
 })
 
-t.test('a volume is kept only if the first word on its making says so', async t => {
+t.test('a volume is kept only if the first status of its creation confirms it', async t => {
   const volumes = new Volumes('f', new Set())
   for (let i = 0; i < 2; i++) volumes.plan(offerOf([reserved(5)]), 'a', new Dice())
   volumes.heard({ operation_id: { value: 'f.v0' }, state: 'OPERATION_FAILED' })

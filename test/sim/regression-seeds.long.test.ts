@@ -9,9 +9,9 @@ const FOUND: Readonly<Record<string, readonly [seed: number, minutes: number]>> 
   'an end was taken for one acknowledged long ago, for an older list lacked the task': [
     100_982, 10,
   ],
-  'an acknowledgement of what its master had not seen left the task on the books': [101_525, 10],
+  'an acknowledgement of what its master had not seen left the task in the state': [101_525, 10],
   'a kill from before its agent was disconnected ended a task that others had ended': [200_388, 10],
-  'the late end of an executor took the next one of its id off the books': [300_007, 10],
+  'the late end of an executor took the next one of its id out of the state': [300_007, 10],
   'tasks that ran were unknown, for their agent had said what it ran before they came': [
     400_250, 10,
   ],
@@ -21,7 +21,7 @@ const FOUND: Readonly<Record<string, readonly [seed: number, minutes: number]>> 
 }
 
 for (const [bug, [seed, minutes]] of Object.entries(FOUND)) {
-  t.test(`no more: ${bug} (seed ${seed})`, async t => {
+  t.test(`regression: ${bug} (seed ${seed})`, async t => {
     const report = await explore({ seed, minutes })
     t.strictSame(report.problems, [], report.replay)
   })

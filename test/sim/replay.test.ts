@@ -1,4 +1,5 @@
-// An actor's record, fed to a fresh one: it does the same, or the replay says where it does not.
+// Replaying an actor's recording on a fresh actor: it behaves the same, or the replay reports the
+// divergence.
 
 import t from 'tap'
 import * as v from 'valibot'
@@ -233,7 +234,7 @@ const ALL = [
 const events = (record: Uint8Array): readonly string[] =>
   parseRecording(record).events.map(({ input }) => input.on)
 
-t.test('an actor that does all that actors do is replayed to the end', async t => {
+t.test('an actor that uses every feature is replayed to the end', async t => {
   const record = await recorded(ALL)
   const { self, actor, truncated } = parseRecording(record)
   t.strictSame([self, actor, truncated], [`worker@${A}`, 'Worker', false])
@@ -282,7 +283,7 @@ const boom = (): never => {
   throw new Error('boom')
 }
 
-t.test('what a changed actor does otherwise is caught, at its event', async t => {
+t.test("a changed actor's divergence is detected at its event", async t => {
   const quirk = (run?: (self: Worker) => unknown): Mood => (run ? { quirk: run } : {})
   const told = (text: string) => (self: Worker) => self.say(text)
   for (const [was, is, expected] of [
@@ -312,7 +313,7 @@ t.test('an actor that only reads the clock more or less often is the same', asyn
   t.equal((await replay(record, other)).departure, undefined)
 })
 
-t.test('a departure shows the beginning of a long message, and bytes as text', async t => {
+t.test('a divergence shows the start of a long message, and bytes as text', async t => {
   const long = { quirk: (self: Worker) => self.say('x'.repeat(3_000)) }
   const { departure } = await replay(await recorded(['quirk'], long), new Worker())
   t.match(departure?.recorded, /^.{2000}…$/)
@@ -336,7 +337,7 @@ t.test('an actor that reads the clock more often than on record sees the nearest
   t.strictSame(times, Array(4).fill(times[0]))
 })
 
-t.test('an actor that does not serve or ask for what is on record departs', async t => {
+t.test('an actor diverges if it does not serve or send a recorded request', async t => {
   class Mute extends Worker {
     override readonly serves = [] as never
   }
@@ -355,7 +356,7 @@ t.test('a value is kept if it can be read again as it was', async t => {
   t.strictSame(capture({ a: new Map() }), { lost: 'a Map is more than data' })
 })
 
-t.test('what is more than data is marked, and ends a replay where it stands', async t => {
+t.test('non-serializable values are marked, and stop a replay at that point', async t => {
   const mood = { disk: async () => new Map([['a', 1]]) }
   const { departure } = await replay(await recorded(['hello', 'disk'], mood), new Worker(mood))
   t.match(departure, {
@@ -384,7 +385,7 @@ t.test('a record that grows too large keeps its beginning, and says so', async t
   t.strictSame(await replay(record, new Worker()), { events: kept.length, truncated: true })
 })
 
-t.test('what is no record is refused', async t => {
+t.test('rejects invalid recordings', async t => {
   for (const bytes of [new Uint8Array([0x80]), new Uint8Array([0xc1])]) {
     await t.rejects(replay(bytes, new Worker()))
   }

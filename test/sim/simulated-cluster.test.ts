@@ -109,7 +109,7 @@ t.test("a framework's own executor", async t => {
   await cluster.stop()
 })
 
-t.test('a scheduler that fails fails the test, with its error', async t => {
+t.test("a scheduler's failure fails the test with its error", async t => {
   class Broken extends Scheduler {
     protected override offers(): void {
       throw new RangeError('no such shelf')
@@ -123,7 +123,7 @@ t.test('a scheduler that fails fails the test, with its error', async t => {
   })
 })
 
-t.test('what never happens is named', async t => {
+t.test('a condition that is never met is named in the error', async t => {
   const cluster = new SimulatedCluster({ seed: 5, agents: 0 })
   await t.rejects(
     cluster.until(() => cluster.tasks.length > 0, 1_000),

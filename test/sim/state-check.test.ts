@@ -1,4 +1,4 @@
-// What the checks of a simulated cluster notice: each is shown what it must find.
+// The checks of a simulated cluster detect each kind of violation.
 
 import t from 'tap'
 import type { MasterContext } from '../../src/master/state/context.ts'
@@ -68,7 +68,7 @@ t.test('an agent of which the allocator was told something else', async t => {
   t.match(found, [/^books: agent .*-S0: of \{"cpus":4000.* is free$/])
 })
 
-t.test('what was asked for and refused need not be in what the next master reads', async t => {
+t.test('a refused write need not be visible to the next master', async t => {
   const { found, cluster, m, agent } = await audited()
   void m()
     .registry({ type: 'admit_agent', info: agent().info })

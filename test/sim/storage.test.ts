@@ -1,4 +1,5 @@
-// Operators and frameworks change reservations and volumes under faults; and what the checks of that notice.
+// Operators and frameworks change reservations and volumes under faults, and the checks detect
+// violations.
 
 import t from 'tap'
 import { SeededRandom } from '../../src/base/random.ts'
@@ -70,7 +71,7 @@ t.test('a record of an agent is the result of its operations', t => {
   t.end()
 })
 
-t.test('books that say something else than the agent are noticed', t => {
+t.test("detects a master state that differs from the agent's", t => {
   const pid = 'slave(1)@a:1' as Pid
   const agent = { id: 'a', pid, total: Resources.of([reserved(3)]) }
   const cluster = {
@@ -87,7 +88,7 @@ t.test('books that say something else than the agent are noticed', t => {
   t.end()
 })
 
-t.test('data that is lost, or in the wrong hands', async t => {
+t.test('detects lost and misassigned data', async t => {
   const volumes = new VirtualVolumes('/work')
   const found: string[] = []
   volumes.onProblem = text => found.push(text)

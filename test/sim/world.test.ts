@@ -104,7 +104,7 @@ t.test('a clock that is set shows another time, and timers do not notice', async
   t.equal(process.wall(), 501_000)
 })
 
-t.test('a process that stands still misses nothing and does all of it later, in order', async t => {
+t.test('a paused process misses nothing and handles it all later, in order', async t => {
   const clock = new VirtualClock()
   const process = clock.fork()
   const log: string[] = []
@@ -195,7 +195,7 @@ t.test('the same seed is the same run', async t => {
   t.notSame(other, one)
 })
 
-t.test('a world says what is left of it', async t => {
+t.test('a world reports its leftovers', async t => {
   const world = new World({ log: silentLogger })
   const runtime = world.start(A)
   const probe = new Probe()
@@ -287,7 +287,7 @@ t.test('a machine with a wrong clock has it also after a restart', async t => {
   await world.stop()
 })
 
-t.test('a process that stands still is given up by its links, and then finds that out', async t => {
+t.test('a paused process loses its links, and notices when it resumes', async t => {
   const world = new World({
     log: silentLogger,
     limits: { pingIntervalMs: 100, silenceLimitMs: 1_000 },
@@ -335,7 +335,7 @@ t.test('a machine keeps the time that it was set to, and its rate, through a res
   t.strictSame(fired, ['soon'], 'a wrong clock delays nothing that is due at once')
 })
 
-t.test('a world counts questions among its leftovers, and nothing of the dead', async t => {
+t.test('leftovers include pending requests, but nothing of dead processes', async t => {
   const world = new World({ log: silentLogger })
   const probe = new Probe()
   world.start(A).spawn(probe)

@@ -1,4 +1,5 @@
-// Who leads by ZooKeeper: never two at once, by their own clocks, whatever is lost on the way.
+// Leader election through ZooKeeper: there are never two leaders by their own clocks, whatever
+// messages are lost.
 
 import t from 'tap'
 import type { Runtime } from '../../src/actors/runtime/runtime.ts'
@@ -48,7 +49,7 @@ class Scene {
   }
 }
 
-t.test('the oldest leads, and all hear who that is', async t => {
+t.test('the oldest member leads, and all are notified', async t => {
   const s = new Scene()
   for (let i = 0; i < 3; i++) {
     s.start()
@@ -66,7 +67,7 @@ t.test('the oldest leads, and all hear who that is', async t => {
   ])
 })
 
-t.test('an orderly end is heard at once', async t => {
+t.test('a clean exit is noticed immediately', async t => {
   const s = new Scene()
   const first = s.start()
   await s.world.advance(500)
@@ -147,7 +148,7 @@ t.test('an answer that comes late does not make a session look younger than it i
   t.equal(s.lost.length, 1)
 })
 
-t.test('a leader that stood still for too long does not lead for a moment more', async t => {
+t.test('a leader that was paused for too long steps down immediately', async t => {
   const s = new Scene()
   s.start()
   await s.world.advance(500)
@@ -161,7 +162,7 @@ t.test('a leader that stood still for too long does not lead for a moment more',
 })
 
 t.test(
-  'ZooKeeper stands still: whoever led ends, and when it is back the others go on',
+  'when ZooKeeper is paused the leader exits, and the others continue when it resumes',
   async t => {
     const s = new Scene()
     for (let i = 0; i < 2; i++) {
@@ -209,7 +210,7 @@ t.test('a session that expires is followed by another one, as the youngest', asy
   t.match(s.lost, [/m0: expired/])
 })
 
-t.test('somebody removes the node of the leader: it stops, and enters itself again', async t => {
+t.test('a leader whose node is deleted steps down and rejoins', async t => {
   const s = new Scene()
   s.start()
   await s.world.advance(500)
@@ -242,7 +243,7 @@ t.test('nodes of other labels lead too, and what is no member does not count', a
   t.equal(s.heard[0]!.at(-1), 'an old one')
 })
 
-t.test('what lies there without end, or is too large, is not taken in', async t => {
+t.test('excess and oversized nodes are not read', async t => {
   const s = new Scene()
   s.zk.put('/mesos', '')
   s.zk.put('/mesos/json.info_-2147483648', 'x'.repeat(100_000))
@@ -251,7 +252,7 @@ t.test('what lies there without end, or is too large, is not taken in', async t 
   t.strictSame(s.heard[0], [undefined])
 })
 
-t.test('who may not enter itself ends, and says what to do', async t => {
+t.test('a process that may not join exits with advice', async t => {
   const s = new Scene()
   s.zk.refuses = 'NO_AUTH'
   s.start()

@@ -62,7 +62,7 @@ function scene() {
 }
 
 t.test(
-  'members are told with what they say, each change once, and the oldest are read',
+  'members are reported with their data, once per change, and the oldest are read',
   async t => {
     const { world, zk, opened, heard, attend, follow } = scene()
     const first = attend('1')
@@ -128,7 +128,7 @@ t.test('a path that is there need not be made, and one that is missing is waited
   t.equal(new TextDecoder().decode(zk.nodes.get('/a')!.data), 'kept')
 })
 
-t.test('what ZooKeeper refuses is told, and tried again', async t => {
+t.test('ZooKeeper errors are reported and retried', async t => {
   const { world, zk, heard, follow, log } = scene()
   zk.put('/a/b', '')
   zk.put('/a/b/log_0000000007', 'x')
@@ -201,7 +201,7 @@ t.test('a member asks twice as often as a follower, and reads each node once', a
   }
 })
 
-t.test('a node that comes or goes between two questions is no fault', async t => {
+t.test('a node that appears or disappears between two requests is no error', async t => {
   const gone = (zk: FakeZooKeeper, path: string) => void zk.nodes.delete(path)
   const cases: [Question, object, (zk: FakeZooKeeper, path: string) => void, string[]][] = [
     ['read', {}, gone, []],
@@ -224,7 +224,7 @@ t.test('a node that comes or goes between two questions is no fault', async t =>
   }
 })
 
-t.test('any question may be refused, and the round is then made again', async t => {
+t.test('the round is retried if any request fails', async t => {
   for (let failing = 0; failing < 11; failing++) {
     for (const error of [new ZooKeeperError('OTHER', 'odd'), new Error('a bug')]) {
       const { world, zk, follow, heard, log } = scene()
@@ -316,7 +316,7 @@ t.test('a broken connection is no sign of life, but a refusal is', async t => {
   }
 })
 
-t.test('a session that was given up has no say any more', async t => {
+t.test('events of an abandoned session are ignored', async t => {
   const { world, zk, follow } = scene()
   const all: SessionEvents[] = []
   const lost: string[] = []

@@ -1,4 +1,4 @@
-// The library against a server that says what it likes: nothing of that ends the process, or waits for ever.
+// The client library against a misbehaving server: it must neither crash nor hang.
 
 import { createServer, type Server, type Socket } from 'node:net'
 import t from 'tap'
@@ -74,7 +74,7 @@ function saying(...chunks: Buffer[]): (socket: Socket) => void {
   }
 }
 
-t.test('replies that cannot be understood are as a lost connection', async t => {
+t.test('a malformed reply counts as a lost connection', async t => {
   const wrong: Record<string, Buffer> = {
     'an error that nobody knows': reply(-999),
     'a list that ends too soon': reply(0, Buffer.from([0, 0, 0, 9, 0, 0, 0, 1])),
@@ -121,7 +121,7 @@ t.test('half a frame does not spoil the next connection', async t => {
   })
 })
 
-t.test('credentials come before all that waited for the connection, each time', async t => {
+t.test('credentials are sent before queued requests on every connection', async t => {
   const [credentials, children] = [100, 12]
   const connections: number[][] = []
   const answers = (socket: Socket): void => {
@@ -155,7 +155,7 @@ t.test('credentials come before all that waited for the connection, each time', 
   ])
 })
 
-t.test('what waits when a session is given up is answered', async t => {
+t.test('pending requests fail when a session is abandoned', async t => {
   await against(
     () => {},
     async session => {
@@ -291,7 +291,7 @@ t.test('a session that ZooKeeper has expired says so once, and answers what wait
   t.strictSame(ended, [why])
 })
 
-t.test('a session that is given up hangs up, and tells nobody of its end', async t => {
+t.test('an abandoned session disconnects without an event', async t => {
   let hungUp: Promise<unknown> | undefined
   let connected = (): void => {}
   const isConnected = new Promise<void>(resolve => (connected = resolve))

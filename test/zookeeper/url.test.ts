@@ -1,4 +1,4 @@
-// zk://…: what it says, what is wrong with it, and that nobody is shown the password. And members' names.
+// Parsing zk:// URLs, hiding their passwords, and parsing member names.
 
 import t from 'tap'
 import { UserError } from '../../src/base/errors.ts'
@@ -7,7 +7,7 @@ import { memberNames } from '../../src/zookeeper/members.ts'
 import { hidePassword, parseZooKeeperUrl } from '../../src/zookeeper/url.ts'
 import fc from '../properties.ts'
 
-t.test('what it says', async t => {
+t.test('parses valid URLs', async t => {
   t.strictSame(parseZooKeeperUrl('zk://h1:2181,h2:2182/mesos'), {
     servers: ['h1:2181', 'h2:2182'],
     path: '/mesos',
@@ -19,7 +19,7 @@ t.test('what it says', async t => {
   })
 })
 
-t.test('what is wrong with it', async t => {
+t.test('rejects invalid URLs', async t => {
   const wrong: [string, RegExp][] = [
     ['zk://h1:2181', /needs the path/],
     ['zk://h1:2181/', /'\/' itself is not supported/],
@@ -59,7 +59,7 @@ t.test('any text is read or refused, and the password is not shown', async () =>
   )
 })
 
-t.test('members, the oldest first; whatever else is there is none', async t => {
+t.test('members are sorted oldest first, and other nodes are ignored', async t => {
   const names = [
     'json.info_0000000012',
     'log_replicas',

@@ -88,70 +88,67 @@ t.test('serves calls that need no container', async t => {
   t.equal(answer.status, 200, 'it can be entered')
 })
 
-t.test(
-  'a session streams its output and exit status, and ends when its client disconnects',
-  async t => {
-    const { s, joins, id } = await apiScene()
-    joins.says = [
-      { stream: 'STDOUT', data: bytes('out') },
-      { stream: 'STDERR', data: bytes('err') },
-    ]
-    const launched = await post(
-      s,
-      session(id('one'), {
-        command: { shell: false, value: 'prog', arguments: ['prog', 'a'] },
-        container: { type: 'MESOS', tty_info: { window_size: { rows: 5, columns: 6 } } },
-      }),
-      { ...JSON_TYPE, accept: 'application/recordio' },
+t.test('a session streams its output and exit status, and ends with its client', async t => {
+  const { s, joins, id } = await apiScene()
+  joins.says = [
+    { stream: 'STDOUT', data: bytes('out') },
+    { stream: 'STDERR', data: bytes('err') },
+  ]
+  const launched = await post(
+    s,
+    session(id('one'), {
+      command: { shell: false, value: 'prog', arguments: ['prog', 'a'] },
+      container: { type: 'MESOS', tty_info: { window_size: { rows: 5, columns: 6 } } },
+    }),
+    { ...JSON_TYPE, accept: 'application/recordio' },
+  )
+  t.match(launched.headers, { 'content-type': 'application/recordio' })
+  t.match(joins.specs[0], {
+    argv: ['prog', 'a'],
+    terminal: { rows: 5, columns: 6 },
+    env: { MESOS_EXECUTOR_ID: 't1' },
+  })
+  const record = (type: string, data: string) =>
+    new TextDecoder().decode(
+      encodeRecord(JSON.stringify({ type: 'DATA', data: { type, data: btoa(data) } })),
     )
-    t.match(launched.headers, { 'content-type': 'application/recordio' })
-    t.match(joins.specs[0], {
-      argv: ['prog', 'a'],
-      terminal: { rows: 5, columns: 6 },
-      env: { MESOS_EXECUTOR_ID: 't1' },
-    })
-    const record = (type: string, data: string) =>
-      new TextDecoder().decode(
-        encodeRecord(JSON.stringify({ type: 'DATA', data: { type, data: btoa(data) } })),
-      )
-    const wait = {
-      type: 'WAIT_NESTED_CONTAINER',
-      wait_nested_container: { container_id: id('one') },
-    }
-    const waiting = await post(s, wait)
-    joins.ended.resolve(768)
-    t.equal(await read(s, launched), record('STDOUT', 'out') + record('STDERR', 'err'))
-    const { wait_nested_container: end } = JSON.parse(await read(s, waiting))
-    t.strictSame(end, { exit_status: 768 })
-    t.strictSame(
-      JSON.parse(await read(s, await post(s, wait))),
-      JSON.parse(JSON.stringify({ type: 'WAIT_NESTED_CONTAINER', wait_nested_container: end })),
-      'also later',
-    )
-    t.match((await post(s, session(id('one')))).text, /is known already/)
-    const remove = { type: 'REMOVE_CONTAINER', remove_container: { container_id: id('one') } }
-    t.equal((await post(s, remove)).status, 200)
-    t.equal((await post(s, wait)).status, 404)
+  const wait = {
+    type: 'WAIT_NESTED_CONTAINER',
+    wait_nested_container: { container_id: id('one') },
+  }
+  const waiting = await post(s, wait)
+  joins.ended.resolve(768)
+  t.equal(await read(s, launched), record('STDOUT', 'out') + record('STDERR', 'err'))
+  const { wait_nested_container: end } = JSON.parse(await read(s, waiting))
+  t.strictSame(end, { exit_status: 768 })
+  t.strictSame(
+    JSON.parse(await read(s, await post(s, wait))),
+    JSON.parse(JSON.stringify({ type: 'WAIT_NESTED_CONTAINER', wait_nested_container: end })),
+    'also later',
+  )
+  t.match((await post(s, session(id('one')))).text, /is known already/)
+  const remove = { type: 'REMOVE_CONTAINER', remove_container: { container_id: id('one') } }
+  t.equal((await post(s, remove)).status, 200)
+  t.equal((await post(s, wait)).status, 404)
 
-    joins.ended = deferred()
-    joins.says = []
-    joins.hangs = true
-    joins.killed.length = 0
-    const left = await post(s, session(id('two')))
-    t.match(left.headers, { 'content-type': 'application/json' }, 'as Mesos does without an Accept')
-    const iterator = left.stream![Symbol.asyncIterator]()
-    const beat = iterator.next()
-    await s.world.advance(30_000)
-    t.match(new TextDecoder().decode((await beat).value as Uint8Array), 'HEARTBEAT')
-    const removed = await post(s, {
-      type: 'REMOVE_CONTAINER',
-      remove_container: { container_id: id('two') },
-    })
-    t.equal(removed.status, 500, 'it runs')
-    void iterator.return!()
-    t.strictSame(joins.killed, ['SIGKILL'])
-  },
-)
+  joins.ended = deferred()
+  joins.says = []
+  joins.hangs = true
+  joins.killed.length = 0
+  const left = await post(s, session(id('two')))
+  t.match(left.headers, { 'content-type': 'application/json' }, 'as Mesos does without an Accept')
+  const iterator = left.stream![Symbol.asyncIterator]()
+  const beat = iterator.next()
+  await s.world.advance(30_000)
+  t.match(new TextDecoder().decode((await beat).value as Uint8Array), 'HEARTBEAT')
+  const removed = await post(s, {
+    type: 'REMOVE_CONTAINER',
+    remove_container: { container_id: id('two') },
+  })
+  t.equal(removed.status, 500, 'it runs')
+  void iterator.return!()
+  t.strictSame(joins.killed, ['SIGKILL'])
+})
 
 t.test("other clients can attach to a session's output", async t => {
   const { s, joins, id } = await apiScene()

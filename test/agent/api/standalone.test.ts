@@ -187,34 +187,29 @@ t.test('an agent without an id launches none', async t => {
   t.match(await post(s, launch(one)), { status: 503, text: /has not registered/ })
 })
 
-t.test(
-  'a standalone container survives an agent restart, but its nested containers do not',
-  async t => {
-    const { s } = await apiScene()
-    await post(s, launch(one, { command: { value: 'sleep 1000', user: 'nobody' } }))
-    await post(s, launch({ value: 'two' }))
-    await post(s, launch(inOne('own'), { container: { type: 'MESOS' } }))
-    const [, first, second] = s.processes.launched
-    s.crashAgent()
-    second!.end(768)
-    await s.restartAgent()
-    await s.world.settle()
-    t.strictSame(
-      (await listed(s, { show_standalone: true, show_nested: true })).map(
-        each => each.container_id,
-      ),
-      [one],
-    )
-    const ended = await post(s, named('WAIT_CONTAINER', { value: 'two' }))
-    t.strictSame(JSON.parse(await read(s, ended)).wait_container, { exit_status: 768 })
-    t.equal(records(s).length, 1, 'of the one that runs')
-    t.equal((await post(s, launch(one))).status, 202)
-    t.equal((await post(s, named('KILL_CONTAINER', one))).status, 200)
-    t.notOk(first!.isAlive)
-    await s.world.settle()
-    t.strictSame([records(s), s.processes.remembered], [[], []])
-  },
-)
+t.test('a standalone container survives an agent restart; nested ones do not', async t => {
+  const { s } = await apiScene()
+  await post(s, launch(one, { command: { value: 'sleep 1000', user: 'nobody' } }))
+  await post(s, launch({ value: 'two' }))
+  await post(s, launch(inOne('own'), { container: { type: 'MESOS' } }))
+  const [, first, second] = s.processes.launched
+  s.crashAgent()
+  second!.end(768)
+  await s.restartAgent()
+  await s.world.settle()
+  t.strictSame(
+    (await listed(s, { show_standalone: true, show_nested: true })).map(each => each.container_id),
+    [one],
+  )
+  const ended = await post(s, named('WAIT_CONTAINER', { value: 'two' }))
+  t.strictSame(JSON.parse(await read(s, ended)).wait_container, { exit_status: 768 })
+  t.equal(records(s).length, 1, 'of the one that runs')
+  t.equal((await post(s, launch(one))).status, 202)
+  t.equal((await post(s, named('KILL_CONTAINER', one))).status, 200)
+  t.notOk(first!.isAlive)
+  await s.world.settle()
+  t.strictSame([records(s), s.processes.remembered], [[], []])
+})
 
 t.test('a standalone container survives neither a reboot nor a cleanup', async t => {
   const { s } = await apiScene()

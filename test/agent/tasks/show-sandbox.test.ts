@@ -1,4 +1,4 @@
-// Sandboxes and volumes that an agent shows to people, and for how long.
+// Which sandboxes and volumes can be browsed, and for how long.
 
 import t from 'tap'
 import { DEFAULT_SETTINGS } from '../../../src/agent/state/settings.ts'

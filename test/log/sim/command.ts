@@ -1,5 +1,5 @@
-// `npm run sim -- log`: explores seeds of the log's simulation, or hunts the planted bugs. The exit status is 1 if
-// something did not hold, or a bug was not found.
+// `npm run sim -- log`: explores seeds of the log's simulation, or searches for the injected bugs.
+// The exit status is 1 if an invariant was violated or a bug was not found.
 
 import { parseArgs } from 'node:util'
 import { whole, withOptions } from '../../options.ts'

@@ -1,4 +1,4 @@
-// What faults need to strike, and the simplest ways to do so.
+// The context that faults need, and basic ways to inject them.
 
 import type { Address } from '../../../src/actors/pid.ts'
 import type { Random } from '../../../src/base/random.ts'

@@ -1,4 +1,5 @@
-// Runs one seed: an ensemble with clients and faults for a while, then calm. Reports everything that did not hold.
+// Runs one seed: an ensemble with clients and faults, then a period without faults. Reports every
+// violated invariant.
 
 import { pid } from '../../../src/actors/pid.ts'
 import type { Runtime } from '../../../src/actors/runtime/runtime.ts'

@@ -46,7 +46,7 @@ const ROOTS = [
 const utf8 = (text: string) => Buffer.from(text)
 const json = (value: unknown) => utf8(JSON.stringify(value))
 
-t.test('any message says the same in both forms', async () => {
+t.test('any message has the same content in JSON and protobuf', async () => {
   for (const type of ROOTS) {
     fc.assert(
       fc.property(anyMessage(type), message => {
@@ -60,7 +60,7 @@ t.test('any message says the same in both forms', async () => {
   }
 })
 
-t.test('what is damaged on its way is refused, and never more than an error', async t => {
+t.test('corrupt input is rejected with an error, never a crash', async t => {
   const refusal = (bytes: Uint8Array) => {
     try {
       schedulerCall.fromProtobuf(bytes)
@@ -127,7 +127,7 @@ t.test('what an executor says over HTTP can be passed on, however deep it is', a
   return t.fail('there is no limit')
 })
 
-t.test('a body that cannot be read ends nobody', async t => {
+t.test('an unreadable body crashes nothing', async t => {
   const fails = () => {
     throw new RangeError('Maximum call stack size exceeded')
   }
@@ -171,7 +171,7 @@ t.test('half a character in a text is replaced, as by UTF-8', async t => {
   t.match(name('a\\ud83d\\ude00'), { subscribe: { framework_info: { name: 'a😀' } } })
 })
 
-t.test('what is nested without end is refused in both forms', async t => {
+t.test('excessive nesting is rejected in both formats', async t => {
   const deep = (levels: number): object =>
     levels === 0 ? { value: 'x' } : { value: 'x', parent: deep(levels - 1) }
   const call = (levels: number) =>
@@ -369,7 +369,7 @@ t.test('a mistake in JSON is named in the words of Mesos', async t => {
   )
 })
 
-t.test('what actors say to one another is the same over HTTP', async t => {
+t.test('actor messages are the same over HTTP', async t => {
   const pairs = [
     [schedulerCall, wire.calls],
     [schedulerEvent, wire.events],
@@ -431,7 +431,7 @@ const refusal = (codec: typeof schedulerCall | typeof agentCall, call: object) =
   }
 }
 
-t.test('over HTTP each call of a scheduler says whose it is, and what', t => {
+t.test('each HTTP scheduler call carries its framework id and type', t => {
   const framework_id = { value: 'f' }
   const subscribe = { framework_info: { user: 'u', name: 'n' } }
   const lacks = (field: string) => `invalid_value: Expecting '${field}' to be present`
@@ -475,7 +475,7 @@ t.test('the older calls for nested containers name the container around', t => {
   t.end()
 })
 
-t.test('an answer says which form it has', t => {
+t.test('a response names its content type', t => {
   const healthy = { type: 'GET_HEALTH', get_health: { healthy: true } }
   const text = '{"type":"GET_HEALTH","get_health":{"healthy":true}}'
   const bytes = Buffer.from('CAESAggB', 'base64')

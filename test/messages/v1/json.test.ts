@@ -45,7 +45,7 @@ t.test('the place at which a text stops being JSON', t => {
   t.end()
 })
 
-t.test('a long text may have so many levels and values', t => {
+t.test('depth and value count of long JSON texts are limited', t => {
   const padding = `"${'x'.repeat(64 * 1024)}"`
   const nested = (levels: number) => `[${padding},${'['.repeat(levels - 1)}${']'.repeat(levels)}`
   const tooDeep = { message: 'its lists and objects are nested too deeply' }

@@ -123,7 +123,7 @@ t.test('each type has its bytes', t => {
   t.end()
 })
 
-t.test('what another program may write is read', t => {
+t.test('decodes alternative encodings of other programs', t => {
   const pet = { name: 'x' }
   t.strictSame(
     read(field(99, 0, 1), field(98, 2, 2, 1, 2), field(97, 5, 1, 2, 3, 4), field(3, 0, 7)),
@@ -204,7 +204,7 @@ t.test('JSON shows defaults, and fields that protobuf does not have', t => {
   t.end()
 })
 
-t.test('JSON is read as it is meant', t => {
+t.test('JSON is parsed leniently', t => {
   const pet = { name: 'x' }
   for (const [given, expected] of [
     [
