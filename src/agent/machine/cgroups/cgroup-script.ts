@@ -20,14 +20,22 @@ respond() {
 run() {
   errors=$("$@" 2>&1 >&3) || [ -n "$errors" ] || errors="$1 failed"
 }
+# Sets 'lines' to the next complete lines of standard input; fails at its end. bash seeks after
+# each line, which makes the kernel generate the file again: the next pid could be half of one.
+if [ -n "$BASH_VERSION" ]; then
+  # shellcheck disable=SC3045 # only bash gets here
+  read_lines() { lines=; IFS= read -r -d '' lines; [ -n "$lines" ]; }
+else
+  read_lines() { lines=; read -r lines && lines=$lines$IFS; [ -n "$lines" ]; }
+fi
 # Prints files in the format of head(1). The builtin 'read' makes a system call per byte, so it
 # only beats a fork for a few files.
 read_files() {
   [ $# -le 4 ] || { run head -c 999999999 "$@"; return; }
   for file; do
     text=
-    while read -r line; do text=$text$line$IFS; done <"$file" && [ -e "$file" ] &&
-      printf '\\n==> %s <==\\n%s' "$file" "$text$line"
+    while read_lines; do text=$text$lines; done <"$file" && [ -e "$file" ] &&
+      printf '\\n==> %s <==\\n%s' "$file" "$text"
   done
 }
 put() { [ -e "$1" ] && printf %s "$2" >"$1"; }
@@ -54,7 +62,9 @@ add_group() {
 # Runs a command for each process in 'groups'. A process of another pid namespace is listed as 0.
 for_each_process() {
   for group in $groups; do
-    while read -r pid; do [ "$pid" = 0 ] || "$@" "$pid"; done <"$group/cgroup.procs"
+    while read_lines; do
+      for pid in $lines; do [ "$pid" = 0 ] || "$@" "$pid"; done
+    done <"$group/cgroup.procs"
   done
 }
 list_processes() {

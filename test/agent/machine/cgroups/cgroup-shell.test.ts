@@ -134,3 +134,12 @@ t.test('cgroups that were created for a dead agent are removed again', async t =
   run('>/dev/null')
   t.strictSame(readdirSync(top), ['a'])
 })
+
+t.test('with bash as /bin/sh, pids stay intact if a process exits during the listing', async t => {
+  const top = t.testdir({ 'cgroup.procs': '99\n1234\n1235\n', other: '\na\nb' })
+  const run = (script: string): string =>
+    execFileSync('bash', ['--posix', '-c', CGROUP_FUNCTIONS + script, top], { encoding: 'utf8' })
+  const visit = `visit() { echo "$1"; printf '1234\\n1235\\n' >"$0/cgroup.procs"; }`
+  t.equal(run(`${visit}; find_groups "$0"; for_each_process visit`), '99\n1234\n1235\n')
+  t.equal(run('read_files "$0/other"'), `\n==> ${top}/other <==\n\na\nb`)
+})
