@@ -498,7 +498,7 @@ t.test('limits have a fixed order, and 0 is one', t => {
   t.end()
 })
 
-t.test("a task's limits must match its requests, and not be lower", t => {
+t.test("a task's limits apply to requested resources, and are not below them", t => {
   const asked = parseResources('cpus:1;mem:64')
   const limit = (value: number) => ({ value })
   for (const [limits, resources, reason] of [
