@@ -36,16 +36,16 @@ export const DEFAULT_AGENT_PORT = 5051
 export const FALLBACK_WORK_DIR = '/tmp/mesos'
 
 export const agentFlags = defineFlags({
-  master: masterFlag({ group: 'Where' }),
-  zk_session_timeout: zkSessionTimeoutFlag('Where'),
+  master: masterFlag({ group: 'Network and directories' }),
+  zk_session_timeout: zkSessionTimeoutFlag('Network and directories'),
   work_dir: flag.path({
-    group: 'Where',
+    group: 'Network and directories',
     help: 'Directory for task sandboxes and checkpoints.',
     defaultText: `${FALLBACK_WORK_DIR}, which the system may clean up at any time`,
     example: '/var/lib/mesos',
   }),
   runtime_dir: flag.path({
-    group: 'Where',
+    group: 'Network and directories',
     help: 'Directory for state that must not survive a reboot, such as the process ids of containers.',
     defaultText: '/var/run/mesos for root, else mesos/runtime in the temporary directory',
     example: '/var/run/mesos',

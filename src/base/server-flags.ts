@@ -23,19 +23,19 @@ export function addressFlags({
 }: ServerFlagsOptions) {
   return {
     ip: flag.string({
-      group: 'Where',
+      group: 'Network and directories',
       help: 'IP address to listen on. 0.0.0.0 means all interfaces.',
       defaultText: 'all interfaces; advertises the address of the host name',
       example: '127.0.0.1',
       validate: validateIp,
     }),
     ip_discovery_command: flag.string({
-      group: 'Where',
+      group: 'Network and directories',
       help: 'Shell command that prints the IP address to listen on. Alternative to --ip.',
       example: "hostname -I | cut -d' ' -f1",
     }),
     port: flag.integer({
-      group: 'Where',
+      group: 'Network and directories',
       default: port,
       min: 0,
       max: 65_535,
@@ -43,27 +43,27 @@ export function addressFlags({
       help: portHelp,
     }),
     advertise_ip: flag.string({
-      group: 'Where',
+      group: 'Network and directories',
       help: `IP address at which other processes reach this ${server}, if it differs from --ip.`,
       example: '203.0.113.5',
       validate: text =>
         validateIp(text) ?? (text === '0.0.0.0' ? 'nobody can be reached at 0.0.0.0' : undefined),
     }),
     advertise_port: flag.integer({
-      group: 'Where',
+      group: 'Network and directories',
       min: 1,
       max: 65_535,
       help: `Port at which other processes reach this ${server}, if it differs from --port.`,
     }),
     hostname: flag.string({
-      group: 'Where',
+      group: 'Network and directories',
       help: hostnameHelp,
       defaultText: 'the advertised address',
       example: `${server}-1.example.org`,
       validate: validateHostname,
     }),
     hostname_lookup: flag.boolean({
-      group: 'Where',
+      group: 'Network and directories',
       default: false,
       help: 'Without --hostname, look up the host name of the advertised address in DNS or /etc/hosts.',
     }),

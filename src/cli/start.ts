@@ -40,9 +40,9 @@ await main({
       printLine(status === 0 ? 'All tasks have finished.' : 'Not all tasks have finished.')
       printLine(`The cluster is still running: http://${cluster.master}   Try in another terminal:`)
       printLine(
-        `  npx mesos-execute --master=${cluster.master} --name=hello --command='echo hi; sleep 1'`,
+        `  node_modules/.bin/mesos-execute --master=${cluster.master} --name=hello --command='echo hi; sleep 1'`,
       )
-      printLine(`  npx test-framework ${cluster.master}`)
+      printLine(`  node_modules/.bin/test-framework ${cluster.master}`)
       printLine('Press Ctrl-C to stop it.')
       return status
     })

@@ -26,7 +26,7 @@ const count = (fallback: number, help: string) => flag.integer({ default: fallba
 
 export const masterFlags = defineFlags({
   work_dir: flag.path({
-    group: 'Where',
+    group: 'Network and directories',
     help: 'Directory of the replicated log. Required, unless --registry=in_memory.',
     example: '/var/lib/mesos',
   }),
@@ -37,7 +37,7 @@ export const masterFlags = defineFlags({
     hostnameHelp: 'Host name by which browsers and tools reach this master.',
   }),
   cluster: flag.string({
-    group: 'Where',
+    group: 'Network and directories',
     help: 'Name of the cluster, shown in the dashboard.',
     example: 'production',
   }),

@@ -117,7 +117,7 @@ t.test('deploys, updates and rolls back a web shop', { skip: why ?? false }, asy
     write('.env', 'WHOM=world\n')
     write('compose.yaml', `services:${DB}${WEB(1, join(shop, 'files'))}${VOLUMES}`)
     const plan = await deploy('--dry-run')
-    t.match(plan, { code: 0, output: /\+ \/shop\/db: starts 1 instance of busybox:test/ })
+    t.match(plan, { code: 0, output: /\+ \/shop\/db: start 1 instance of busybox:test/ })
     t.same(daemon.names('--all'), [], 'a plan starts nothing')
     const first = await deploy()
     t.equal(first.code, 0, first.output)
@@ -126,7 +126,7 @@ t.test('deploys, updates and rolls back a web shop', { skip: why ?? false }, asy
     t.equal(pages.length, 2)
     for (const page of pages) t.match(page, /^the shop\n[^]*^VERSION=1$/m)
     t.match(pages[0], /^COLOUR=dark red$/m)
-    t.match(await deploy(), { code: 0, output: /is as .*compose\.yaml says/ })
+    t.match(await deploy(), { code: 0, output: /is up to date with .*compose\.yaml/ })
 
     // An instance that ends is replaced, and finds its data.
     const [db] = await tasksOf('db')
@@ -151,7 +151,10 @@ t.test('deploys, updates and rolls back a web shop', { skip: why ?? false }, asy
       await new Promise(done => setTimeout(done, 100))
     }
     const second = await change
-    t.match(second, { code: 0, output: /~ \/shop\/web: is replaced, new instances before old/ })
+    t.match(second, {
+      code: 0,
+      output: /~ \/shop\/web: replace all instances, starting new ones first/,
+    })
     t.ok(answers > 0)
     t.equal(gaps, 0, 'somebody has always answered')
     for (const page of await pagesOf('web')) t.match(page, /^VERSION=2$/m)
@@ -161,7 +164,7 @@ t.test('deploys, updates and rolls back a web shop', { skip: why ?? false }, asy
     for (const page of await pagesOf('web')) t.match(page, /^VERSION=1$/m)
 
     write('compose.yaml', `services:${DB}${VOLUMES}`)
-    t.match(await deploy(), { code: 0, output: /- \/shop\/web: stops, with its 2 instances/ })
+    t.match(await deploy(), { code: 0, output: /- \/shop\/web: remove, stopping 2 instances/ })
     t.equal((await tasksOf('db')).length, 1)
     await until(() => daemon.names().length === 1, 'only the database runs', 60_000)
   } finally {

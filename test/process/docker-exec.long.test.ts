@@ -128,7 +128,7 @@ t.test('executes commands in Docker containers', { skip: why ?? false }, async t
         await orphan
         agent = await cluster.restartAgent(launcher, port, ...flags)
         await agent.says(/recovered .*tasks=1/)
-        await agent.says(/back with the master/)
+        await agent.says(/reregistered with the master/)
         const again = await exec(launcher, 'echo', 'again')
         t.equal(again.stdout, 'again\n', again.output)
         t.equal(task.exit, undefined)

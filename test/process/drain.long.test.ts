@@ -71,7 +71,7 @@ t.test('a drain completes although agent and master are killed', async t => {
     await Promise.all([agent.exited, cluster.master.exited])
     await cluster.startMaster()
     agent = await cluster.restartAgent('agent', port, PATIENCE)
-    await agent.says(/back with the master/, 30_000)
+    await agent.says(/reregistered with the master/, 30_000)
     t.equal(await drainState(cluster), 'DRAINING', 'the next master goes on with it')
     const second = drain('--max_grace_period=1secs')
     await second.exited

@@ -95,7 +95,7 @@ for (const program of PROGRAMS) {
       // The short task ends while there is no agent.
       await new Promise(resolve => setTimeout(resolve, 2_500))
       const second = await cluster.restartAgent('agent', port)
-      await second.says(/back with the master/)
+      await second.says(/reregistered with the master/)
       await until(() => states('short').includes('TASK_FINISHED'), 'what it said meanwhile arrives')
       t.same(executors(cluster.dir, path), [before], 'it is the same process')
       const all = ['TASK_STARTING', 'TASK_RUNNING', 'TASK_FINISHED']

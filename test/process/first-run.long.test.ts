@@ -19,7 +19,7 @@ t.test('mesos-local ends with its master, and says so', async t => {
   const real = realCluster(t)
   const local = real.command('mesos-local', ['--port=0', '--num_agents=2'])
   const [, address] = await local.says(/Dashboard: http:\/\/(\S+)/)
-  await local.says(/Ctrl-C ends it/)
+  await local.says(/Press Ctrl-C to stop it/)
   const task = ['--name=t', '--command=sleep 1000', '--resources=cpus:0.1;mem:32', '--checkpoint']
   const execute = real.command('mesos-execute', [`--master=${address}`, ...task])
   await execute.says(/TASK_RUNNING/)
@@ -35,7 +35,7 @@ t.test('mesos-local ends with its master, and says so', async t => {
   process.kill(Number(pid?.split(':')[0]), 'SIGKILL')
   await local.exited
   t.equal(local.exit?.code, 1)
-  t.match(local.stdout, /The master has ended \(SIGKILL\).*\n.*TASK_RUNNING/s)
+  t.match(local.stdout, /The master exited \(SIGKILL\).*\n.*TASK_RUNNING/s)
   execute.kill('SIGKILL')
   await execute.exited
   t.same(real.leftovers(), [])
@@ -46,7 +46,7 @@ t.test('mesos-local goes on in its directory, also with other shares of the mach
   for (const agents of [1, 2]) {
     const args = ['--port=0', `--num_agents=${agents}`, `--work_dir=${real.dir}`]
     const local = real.command('mesos-local', args)
-    await local.says(/Ctrl-C ends it/)
+    await local.says(/Press Ctrl-C to stop it/)
     local.kill('SIGINT')
     await local.exited
     t.equal(local.exit?.code, 0)

@@ -80,7 +80,7 @@ t.test('npm start: a cluster, the example on it, and Ctrl-C ends all of it', asy
   const real = realCluster(t)
   const start = real.command('start', ['--port=0', '--total_tasks=6', '--task_duration=100ms'])
   const [, url] = await start.says(/Dashboard: (http:\S+)/)
-  await start.says(/6 of 6 finished[^]*All tasks have finished[^]*Ctrl-C ends it/)
+  await start.says(/6 of 6 finished[^]*All tasks have finished[^]*Press Ctrl-C to stop it/)
   const state = (await (await fetch(`${url}/state`)).json()) as { slaves: unknown[] }
   t.equal(state.slaves.length, 3)
   // A terminal signals npm and the command, and npm passes its signal on: the command gets two.

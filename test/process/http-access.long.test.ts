@@ -71,7 +71,7 @@ t.test('a closed cluster serves authenticated clients and its own commands', asy
   writeFileSync(file, `\ufeff${credentials}`, { encoding: 'utf16le', mode: 0o644 })
   const closed = ['--authenticate_http_readonly', '--authenticate_http_readwrite']
   await real.startMaster([`--credentials=${file}`, '--authenticate_http_frameworks', ...closed])
-  t.match(real.master.output, /'--credentials': others can use that file; chmod o= it/)
+  t.match(real.master.output, /'--credentials': the file is accessible to other users/)
   const agent = await real.startAgent(undefined, `--http_credentials=${file}`, ...closed)
   const [, agentAddress] = await agent.says(/listening address=(\S+)/)
   const statusOf = async (address: string, path: string, user = '') => {
@@ -100,7 +100,7 @@ t.test('a closed cluster serves authenticated clients and its own commands', asy
   const master = `--master=${real.address}`
   const stranger = await mesos(['agent', 'list', master])
   t.equal(stranger.exit?.code, 1)
-  t.match(stranger.stderr, /wants to know who asks\.\nGive '--principal' and '--secret'/)
+  t.match(stranger.stderr, /requires authentication\.\nPass '--principal' and '--secret'/)
   t.match((await mesos(['agent', 'list', master], ops)).stdout, /-S0 .*True/)
   const task = real.command(
     'mesos-execute',
@@ -123,7 +123,7 @@ t.test('a server that would let nobody in does not start', async t => {
   }
   t.match(
     await master('--authenticate_http_readonly'),
-    /would let nobody in: there are no credentials\.\nGive a file of them with '--credentials'/,
+    /would reject every request: no credentials are configured\.\nPass a credentials file with '--credentials'/,
   )
   const file = join(real.dir, 'plain')
   writeFileSync(file, 'ops sesame\n')

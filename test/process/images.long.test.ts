@@ -90,7 +90,7 @@ t.test('tasks in images, and an agent that is killed', { skip }, async t => {
       recursive: true,
     })
     agent = await cluster.restartAgent('agent', port, ...flags)
-    await agent.says(/back with the master/, 30_000)
+    await agent.says(/reregistered with the master/, 30_000)
     await until(() => containers().length === 2, 'those of its containers are left, and no other')
     t.equal(scheduler.last('t0'), 'TASK_RUNNING', scheduler.told('t0'))
     const latest = `${top}/slaves/latest/frameworks`

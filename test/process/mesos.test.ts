@@ -72,11 +72,11 @@ t.test('mesos actors says what is wrong with an address', async t => {
   t.match(other.said, /'--address': 'zk:\/\/x\/mesos' is not host:port/)
   const silent = await outcome(real, ['actors', '--address=127.0.0.1:1'])
   t.equal(silent.status, 1)
-  t.match(silent.said, /No answer from 127\.0\.0\.1:1: .*\nGive the host:port/)
+  t.match(silent.said, /No response from 127\.0\.0\.1:1: .*\nGive the host:port/)
   for (const [answer, status, words] of [
-    ['{"a":1}', 200, /is no list of actors/],
-    ['no JSON', 200, /is no list of actors/],
-    ['disabled', 403, /answered 403: disabled/],
+    ['{"a":1}', 200, /expected a list of actors/],
+    ['no JSON', 200, /expected a list of actors/],
+    ['disabled', 403, /returned HTTP 403: disabled/],
   ] as const) {
     const server = await serving(t, answer, status)
     const { port } = server.address() as AddressInfo

@@ -44,7 +44,7 @@ async function services(t: Test): Promise<Services> {
     `--port=${port}`,
     `--http_port=${httpPort}`,
   ])
-  await dns.says(/follows the leading master/)
+  await dns.says(/subscribed to the leading master/)
   const work = join(cluster.dir, 'marathon')
   mkdirSync(work)
   const marathon = cluster.command('mesos-marathon', [
@@ -145,7 +145,7 @@ async function proves(t: Test, { cluster, dns, port, httpPort, call }: Services)
   t.equal(after.length, 3)
   t.notOk(after.some(place => before.includes(place)))
 
-  const follows = () => dns.output.split('follows the leading master').length
+  const follows = () => dns.output.split('subscribed to the leading master').length
   const heard = follows()
   cluster.master.kill('SIGKILL')
   await cluster.master.exited

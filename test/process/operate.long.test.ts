@@ -46,7 +46,7 @@ t.test('operators see and change a cluster by commands', async t => {
   t.match(await well('role', 'list'), /eng +1 +0 .*cpus:1;disk:500/)
   t.match(await mesos('volume', 'destroy', 'db-1'), {
     status: 1,
-    said: /Nothing was done, since nobody can be asked\. This destroys volume 'db-1' on host-7/,
+    said: /confirmation is required, but there is no terminal\. This destroys volume 'db-1' on host-7/,
   })
   t.match(await well('volume', 'list'), 'db-1')
   await well('volume', 'destroy', 'db-1', '--yes')
@@ -61,7 +61,7 @@ t.test('operators see and change a cluster by commands', async t => {
   await well('maintenance', 'schedule', 'host-7', '--cancel')
 
   await well('framework', 'teardown', 'execute', '--yes')
-  t.match(await mesos('framework', 'teardown', 'execute', '--yes'), { said: /has ended already/ })
+  t.match(await mesos('framework', 'teardown', 'execute', '--yes'), { said: /was already removed/ })
   await until(() => /TASK_KILLED/.test(events.stdout), 'the end of the task is told')
   t.match(events.stdout, /^\d\d:\d\d:\d\d {2}task web\S* {2}TASK_\w+ {2}on host-7, of 'mesos-exec/m)
   events.kill('SIGINT')

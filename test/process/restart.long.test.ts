@@ -55,7 +55,7 @@ for (const { name, flags, ...skip } of launchers) {
         agent.kill('SIGKILL')
         await agent.exited
         agent = await cluster.restartAgent('agent', port, ...flags)
-        await agent.says(/back with the master/, 30_000)
+        await agent.says(/reregistered with the master/, 30_000)
       }
       await until(() => ended() === count, 'all have ended', 120_000)
       let dropped = 0

@@ -45,7 +45,7 @@ t.test('the end of the output outlives the machine and a restart of the master',
     t.equal(rest.code, 0, `${when}: ${rest.stderr}`)
     t.match(rest.stdout, /\n4999\n5000\n$/, when)
     t.notMatch(rest.stdout, /^1\n/, when)
-    t.match(rest.stderr, /This is the end of the output.*: the last 16 KB of .* of stdout/, when)
+    t.match(rest.stderr, /Showing the end of the output.*: the last 16 KB of .* of stdout/, when)
     t.match(rest.stderr, /disk .* broken\n.*is TASK_FAILED/, when)
   }
   await check('without the agent')

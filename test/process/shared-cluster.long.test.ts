@@ -73,7 +73,7 @@ t.test('a shared cluster', { skip: why ?? false }, async t => {
   await batch.says(/^1[1-4] run/m, 60_000)
   const web = team('web')
   await web.says(/^8 run/m, 60_000)
-  t.match(batch.output, /taken back: Role 'web' needs what it is guaranteed/)
+  t.match(batch.output, /taken back: Role 'web' reclaimed its quota guarantee/)
   t.equal(sql('select n from shop.orders'), '42', 'whoever has a reservation notices nothing')
 
   // A database outlives its agent, so it has to end before the agent does.

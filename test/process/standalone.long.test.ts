@@ -67,7 +67,7 @@ for (const [index, { name, flags, skip = false }] of launchers.entries()) {
       const isOver = () => cluster.leftovers().every(line => !line.includes('exit 3'))
       await until(isOver, 'one ends while there is no agent')
       agent = await cluster.restartAgent('agent', port, ...flags)
-      await agent.says(/back with the master/)
+      await agent.says(/reregistered with the master/)
       t.equal(await exitStatus('alone'), 3 << 8)
       writeFileSync(`${sandboxes}/late/go`, '')
       t.equal(await exitStatus('late'), 4 << 8)

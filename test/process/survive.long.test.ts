@@ -104,7 +104,7 @@ for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
       await until(() => !goesOn('early'), 'one of the others ends while there is no agent')
       t.ok(goesOn('late'))
       const second = await cluster.restartAgent('agent', port)
-      await second.says(/back with the master/)
+      await second.says(/reregistered with the master/)
       t.equal((await cluster.state()).slaves[0]!.id, before)
       writeFileSync(go('late'), '')
       await until(() => keeps.count('TASK_FAILED') === 2, 'both have ended')

@@ -57,7 +57,7 @@ t.test('an operator lists, inspects, follows and kills tasks', async t => {
   // For a moment the master gives the figures that it has just got.
   let blind = await mesos('ps')
   await until(async () => (blind = await mesos('ps')).stderr !== '', 'the agent is missed')
-  t.match(blind, { code: 0, stdout: /talker/, stderr: /No figures from .* \(no answer/ })
+  t.match(blind, { code: 0, stdout: /talker/, stderr: /No usage data from .* \(no answer/ })
   agent.kill('SIGCONT')
   await cluster.command('mesos', ['task', 'exec', master, 'talker', 'touch', 'stop']).exited
   await logs.exited

@@ -144,7 +144,7 @@ for (const { name, flags, ...skip } of launchers) {
       const before = lines()
       await until(() => lines() > before + 5, 'it writes on without an agent')
       agent = await cluster.restartAgent('agent', port, ...flags)
-      await agent.says(/back with the master/)
+      await agent.says(/reregistered with the master/)
       const then = lines()
       await until(() => lines() > then + 5, 'it writes on with the next agent')
       t.equal(keeper.last('writer')?.state, 'TASK_RUNNING')
@@ -273,7 +273,7 @@ t.test('disks of their own, which an operator makes volumes of', mayMount, async
     await without.exited
     t.match(without.stderr, /mnt' of kind MOUNT is not mounted/)
     mount()
-    await start().says(/back with the master/)
+    await start().says(/reregistered with the master/)
     await ask('destroy-volumes', on(whole, 'data'), on(part, 'other'))
     await until(() => readdirSync(at('disk')).length === 0, 'the disk is empty')
     await until(() => !existsSync(at('agent/more/volumes/roles/db/other')), 'so is the other one')

@@ -6,12 +6,12 @@ import { flag } from '../../base/flags.ts'
 export const callerFlags = {
   ...trustFlags,
   principal: flag.string({
-    group: 'Trust',
+    group: 'Authentication',
     help: "Principal to authenticate as, from the master's --credentials and the agents' --http_credentials. Requires --secret.",
     example: 'ops',
   }),
   secret: flag.string({
-    group: 'Trust',
+    group: 'Authentication',
     secret: true,
     help: 'Secret of the principal. Prefer a file that only its owner can read.',
     example: 'file:///home/me/.mesos-secret',

@@ -31,17 +31,17 @@ const {
 })
 
 const flags = defineFlags({
-  master: masterFlag({ group: 'Where' }),
+  master: masterFlag({ group: 'Network and directories' }),
   ...where,
   port: flag.integer({
-    group: 'Where',
+    group: 'Network and directories',
     default: DNS_PORT,
     min: 0,
     max: 65_535,
     help: 'DNS port (UDP and TCP). Ports below 1024 require privileges. 0 picks any free port.',
   }),
   http_port: flag.integer({
-    group: 'Where',
+    group: 'Network and directories',
     default: 8_123,
     min: 0,
     max: 65_535,

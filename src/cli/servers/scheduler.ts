@@ -23,7 +23,7 @@ import { checkDirectory, makeDirectory } from './work-dir.ts'
 
 /** `name`: the scheduler's name, such as marathon. */
 export const schedulerFlags = (name: string, port: number) => ({
-  master: masterFlag({ group: 'Where' }),
+  master: masterFlag({ group: 'Network and directories' }),
   ...addressFlags({
     server: name,
     port,

@@ -106,7 +106,7 @@ t.test("reregistration needs a response from the master with the agent's id", as
   s.master.say.tell('reregistered', takenBack('S0'))
   s.master.say.tell('reregistered', takenBack('S0'))
   t.ok(await isRegistered(s))
-  t.equal(s.log.messages('info').filter(text => text === 'back with the master').length, 1)
+  t.equal(s.log.messages('info').filter(text => text === 'reregistered with the master').length, 1)
 })
 
 t.test('a duplicate response is accepted if it has the same id', async t => {

@@ -83,9 +83,13 @@ t.test('a response meant for the previous agent process is ignored', async t => 
   const master = s.startMaster()
   master.answersEarlier = true
   await s.world.until(() => master.reregistrations.length === 3, 'it asks again', 60_000)
-  t.notOk(s.log.messages('info').includes('back with the master'))
+  t.notOk(s.log.messages('info').includes('reregistered with the master'))
   master.answersEarlier = false
-  await s.world.until(() => s.log.messages('info').includes('back with the master'), 'in', 60_000)
+  await s.world.until(
+    () => s.log.messages('info').includes('reregistered with the master'),
+    'in',
+    60_000,
+  )
   const names = new Set(master.reregistrations.map(({ process }) => process))
   t.equal(names.size, 1, 'the process has one name')
   t.match([...names], [/./])

@@ -96,7 +96,7 @@ export class Cluster {
       args: this.#agentArgs,
       logFile: join(dir, 'agent.log'),
       temporary: dir,
-      ready: /registered with the master|back with the master/,
+      ready: /registered with the master|reregistered with the master/,
       ended: how => problem(`the agent ended by itself: ${how}`),
     })
     for (const master of this.#masters.values()) master.start()

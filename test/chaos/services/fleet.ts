@@ -21,7 +21,7 @@ export const COUNTS: Readonly<Record<Role, number>> = {
 /** The output that shows that a process is ready. */
 const READY: Readonly<Record<Role, RegExp>> = {
   master: /listening/,
-  agent: /registered with the master|back with the master/,
+  agent: /registered with the master|reregistered with the master/,
   marathon: /listening/,
   chronos: /listening/,
 }
