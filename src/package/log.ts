@@ -1,4 +1,4 @@
-// `import … from 'mesos-ts/log'`: the replicated log, for use in other programs. docs/internals/log.md explains it.
+// `import … from 'mesos-ts/log'`: the replicated log, for use in other programs. docs/developing/replicated-log.md explains it.
 
 export {
   DamagedLogError,

@@ -40,7 +40,7 @@ export function addRoutes(a: AgentContext, facts: ProcessInfo, containers: Conta
   // Executors prove by tokens which one they are, and the handler checks that.
   actor.route(
     '/api/v1/executor',
-    'The executor API: POST one call (docs/internals/agent.md)',
+    'The executor API: POST one call (docs/developing/http-api.md)',
     request => executorApi(a, request),
     'open',
   )
@@ -57,7 +57,7 @@ export function addRoutes(a: AgentContext, facts: ProcessInfo, containers: Conta
   const api = new AgentApi(a, facts, containers)
   actor.route(
     '/api/v1',
-    'The operator API: POST one call (docs/internals/agent.md)',
+    'The operator API: POST one call (docs/reference/agent-api.md)',
     async request => {
       try {
         return await api.handle(request)

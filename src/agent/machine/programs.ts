@@ -13,7 +13,7 @@ interface Requirement {
   readonly options: readonly string[]
 }
 
-/** Options that the agent cannot do without. docs/internals/agent.md lists all programs. */
+/** Options that the agent cannot do without. docs/reference/requirements.md lists all programs. */
 const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
   bpftool: { from: 'bpftool 5.6', options: [] },
   du: { from: 'coreutils 5.1', options: ['--null', '--one-file-system', '--block-size'] },

@@ -280,8 +280,8 @@ The example framework runs 2 tasks (examples/test-framework):
     return ended
   }
   const advice = `The cluster is still running: http://${address}   Try in another terminal:
-  npx mesos-execute --master=${address} --name=hello --command='echo hi; sleep 1'
-  npx test-framework ${address}
+  node_modules/.bin/mesos-execute --master=${address} --name=hello --command='echo hi; sleep 1'
+  node_modules/.bin/test-framework ${address}
 Press Ctrl-C to stop it.
 `
   return { framework, address, say, nextPause, greeting, advice, end, interrupt, ended }

@@ -149,7 +149,9 @@ async function differences(s: Simulation): Promise<readonly string[]> {
 async function checkNoVolumes(s: Simulation): Promise<void> {
   let left: readonly string[] = []
   const isEmpty = async () => {
-    left = [...(await s.dataPerson.destroyUnattached()), ...s.disks.leftovers()]
+    const state = await stateOf(s.masters)
+    const isLost = (agentId: string) => state?.slaves.every(({ id }) => id !== agentId) ?? false
+    left = [...(await s.dataPerson.destroyUnattached(isLost)), ...s.disks.leftovers()]
     return left.length === 0
   }
   if (!(await s.until(isEmpty, REST_MS))) s.problem(`volumes are left: ${left.join('; ')}`)

@@ -35,6 +35,7 @@ interface ShownVolume {
   readonly id: string
   readonly replica: number | null
   readonly state: string
+  readonly agentId: string
 }
 
 export class DataOperator extends ServiceOperator {
@@ -145,19 +146,23 @@ export class DataOperator extends ServiceOperator {
   }
 
   /**
-   * A volume whose creation was confirmed late has no replica. Resolves to all volumes that were
-   * shown.
+   * A volume whose creation was confirmed late has no replica. An agent that has got a new id never
+   * confirms a destruction, so that record needs `force`. Resolves to all volumes that were shown.
    */
-  async destroyUnattached(): Promise<string[]> {
+  async destroyUnattached(isLost: (agentId: string) => boolean): Promise<string[]> {
     const volumes = await this.#volumes()
-    for (const { id, replica, state } of volumes ?? [])
+    for (const { id, replica, state, agentId } of volumes ?? []) {
       if (replica === null && state === 'available') await this.#destroy(id)
+      else if (state === 'destroying' && isLost(agentId)) await this.#destroy(id, '?force=true')
+    }
     return volumes?.map(volume => JSON.stringify(volume)) ?? ['nobody shows the volumes']
   }
 
-  async #destroy(id: string): Promise<void> {
+  async #destroy(id: string, query = ''): Promise<void> {
     this.#permits = { effect: 'delete', volumes: [id] }
-    await this.change('DELETE', `/v2/volumes/${encodeURIComponent(id)}`, undefined, it => [it])
+    await this.change('DELETE', `/v2/volumes/${encodeURIComponent(id)}${query}`, undefined, it => [
+      it,
+    ])
   }
 
   /** Starts every replica that may have data, so that the judge sees on which volume it runs. */

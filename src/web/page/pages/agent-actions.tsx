@@ -10,7 +10,7 @@ import {
 } from './confirmations.tsx'
 import type { BrowserEnv } from '../data/browser-env.ts'
 
-export interface AgentActionsProps extends Omit<AgentTarget, 'isAway'> {
+export interface AgentActionsProps extends Omit<AgentTarget, 'isDisconnected'> {
   readonly env: BrowserEnv
   /** The agent's state as its badge shows it, such as `Drained`. */
   readonly state: string
