@@ -18,7 +18,7 @@ const SETTLE_MS = 1_500
 
 /** The steps of a failover, in order, and the log records that mark them. */
 const STEPS = [
-  ['the followers detect the failure', /^the process that led is gone$/],
+  ['the followers detect the failure', /^the leader's process is gone$/],
   ['a new leader is elected', /^elected$/],
   ['it becomes the log coordinator', /^the coordinator is elected$/],
   ['its first write is committed', /^leading$/],

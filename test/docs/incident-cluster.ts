@@ -24,7 +24,7 @@ export async function incidentCluster(
   const start = async (...more: readonly string[]): Promise<Command> => {
     const flags = ['--hostname=host-7', ...agentFlags, ...more]
     const agent = await cluster.restartAgent('agent-7', own, ...flags)
-    await agent.says(/(registered|back) with the master/)
+    await agent.says(/registered with the master/)
     return agent
   }
   return { cluster, names, start }

@@ -45,7 +45,7 @@ t.test('networks by mesos-execute', { skip: why ?? false }, async t => {
         `--cgroups_root=${ROOT}`,
         ...networks.flags,
       )
-      await agent.says(/(registered|back) with the master/)
+      await agent.says(/registered with the master/)
       return agent
     }
     const agent = await startAgent()

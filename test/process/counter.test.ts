@@ -23,7 +23,7 @@ t.test('linked clients are notified when a counter fails, dies and restarts', as
   await says('13')
   await adder.says(/13 was perhaps not added: FAILED\n/)
   await adder.says(/counter@\S+ is gone: failed\n/)
-  await server.says(/a failed actor is started again/)
+  await server.says(/restarting failed actor/)
   t.match(
     server.stderr,
     /counter: the actor failed in one of its handlers and ends error="13 brings bad luck"[^]*last_events:\n[^]* ask counting\/add from adder\S* \(the first\), 2 times since[^]* http GET \/counter/,

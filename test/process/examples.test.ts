@@ -19,7 +19,7 @@ t.test('the examples take a master by argument, by MESOS_MASTER, or by default',
     t.match(help.stdout, new RegExp(`^Usage: ${name} [^]*<master>[^]*MESOS_MASTER`))
     const wrong = await ended(name, ['no:where'])
     t.equal(wrong.code, 1)
-    t.match(wrong.stderr, /'no:where' is not the address of a master/)
+    t.match(wrong.stderr, /'no:where' is not a master address/)
   }
   t.match((await ended('test-framework', [])).stderr, /<master> is missing[^]*MESOS_MASTER/)
   const usage = await ended('counter', ['--help'])

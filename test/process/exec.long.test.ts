@@ -67,7 +67,7 @@ t.test('executes commands in tasks and attaches to them', async t => {
     t.match(unknown.output, "There is no task 'nobody' in the cluster.")
     const attached = await mesos('task', 'attach', master, 'sleeper')
     t.equal(attached.code, 1)
-    t.match(attached.output, /has no terminal: nothing can be sent to it[\s\S]*--no-stdin/)
+    t.match(attached.output, /has no terminal, so it accepts no input[\s\S]*--no-stdin/)
 
     // Three megabytes go in and come back whole.
     const big = spawn(process.execPath, [MESOS, 'task', 'exec', '-i', master, 'sleeper', 'cat'])

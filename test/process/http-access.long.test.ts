@@ -128,7 +128,7 @@ t.test('a server that would let nobody in does not start', async t => {
   const file = join(real.dir, 'plain')
   writeFileSync(file, 'ops sesame\n')
   const refused = await master(`--credentials=${file}`)
-  t.match(refused, /'--credentials': .*plain: it has the form 'principal secret'/)
+  t.match(refused, /'--credentials': .*plain: the format 'principal secret'/)
   t.notMatch(refused, 'sesame')
 })
 

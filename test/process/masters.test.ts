@@ -24,7 +24,10 @@ t.test('masters are added, removed and replaced while the cluster runs', async t
     t.same(lines(await members()), e.addresses)
     const [port] = await freePorts(1)
     const fourth = `127.0.0.1:${port}`
-    t.match((await members(`--add=${fourth}`)).stderr, /does not answer\. Start it with --masters=/)
+    t.match(
+      (await members(`--add=${fourth}`)).stderr,
+      /does not respond\. Start it with --masters=/,
+    )
     const old = e.addresses.find(address => address !== leader)!
     e.addresses = [...e.addresses, fourth]
     e.startMaster(fourth)
@@ -36,7 +39,7 @@ t.test('masters are added, removed and replaced while the cluster runs', async t
     e.masters.get(old)!.kill('SIGKILL')
     await e.masters.get(old)!.exited
     await e.masters.get(fourth)!.says(/new status .*VOTING/)
-    t.match((await members(`--remove=${leader}`)).stderr, /leads\. Stop it first/)
+    t.match((await members(`--remove=${leader}`)).stderr, /is the leader\. Stop it/)
     const removed = await members(`--remove=${old}`)
     e.addresses = e.addresses.filter(address => address !== old)
     t.same(lines(removed), e.addresses, removed.stderr)

@@ -49,8 +49,8 @@ t.test('a master needs a directory that it can write to', async t => {
   }
   for (const [flag, words] of [
     [`--work_dir=${file}`, /file is not a directory/],
-    ['--work_dir=/proc', /\/proc (cannot hold files|may not be written)/],
-    ['--runtime_dir=/proc', /\/proc (cannot hold files|may not be written)/],
+    ['--work_dir=/proc', /\/proc (cannot hold files|is not writable)/],
+    ['--runtime_dir=/proc', /\/proc (cannot hold files|is not writable)/],
     ['--runtime_dir=/proc/none', /\/proc\/none does not exist/],
   ] as const) {
     const agent = await outcome(
@@ -84,9 +84,12 @@ t.test('a server can find out where it listens, and what it is called', async t 
   const state = (await (await fetch(`http://${address}/state`)).json()) as { hostname: string }
   t.match(state.hostname, /^[a-z]/i, 'a name, and not the address')
   for (const [flags, words] of [
-    [['--ip_discovery_command=echo here'], /gives no address: 'here' is not an IPv4 address/],
-    [['--ip_discovery_command=exit 3'], /gives no address: Command failed/],
-    [['--ip_discovery_command=echo 127.0.0.1', '--ip=127.0.0.1'], /both say where to listen/],
+    [
+      ['--ip_discovery_command=echo here'],
+      /did not print an IP address: 'here' is not an IPv4 address/,
+    ],
+    [['--ip_discovery_command=exit 3'], /did not print an IP address: Command failed/],
+    [['--ip_discovery_command=echo 127.0.0.1', '--ip=127.0.0.1'], /are mutually exclusive/],
     [['--ip=127.0.0.1', '--advertise_ip=192.0.2.1', '--hostname_lookup'], /192.0.2.1 has no name/],
   ] as const) {
     const { status, said } = await outcome(real, 'mesos-master', [...serving, ...flags])
@@ -163,7 +166,7 @@ t.test(
       `--work_dir=${real.dir}`,
       `--runtime_dir=${real.dir}/run`,
     ])
-    await agent.says(/does not answer; still trying/)
+    await agent.says(/does not respond; retrying/)
     agent.kill('SIGTERM')
     await agent.exited
     t.equal(agent.exit?.code, 0)

@@ -17,7 +17,7 @@ async function scene(t: Test) {
   const [port = 0] = await freePorts(1)
   const startAgent = async (...flags: readonly string[]): Promise<Command> => {
     const agent = await real.restartAgent('agent', port, ...flags)
-    await agent.says(/(registered|back) with the master/)
+    await agent.says(/registered with the master/)
     return agent
   }
   const metric = async (name: string, of = real.address): Promise<number | undefined> => {

@@ -30,7 +30,7 @@ t.test('a shared cluster', { skip: why ?? false }, async t => {
       '--launcher=posix',
       '--recovery_timeout=5secs',
     ])
-    await agent.says(/(registered|back) with the master/)
+    await agent.says(/registered with the master/)
     return agent
   }
   const agent = await startAgent()

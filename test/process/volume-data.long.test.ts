@@ -62,7 +62,7 @@ t.test('a volume is backed up and restored, all or nothing', async t => {
   await cluster.startMaster([secret])
   const startAgent = async () => {
     const agent = await cluster.restartAgent('agent', port, '--launcher=posix', secret)
-    await agent.says(/(registered|back) with the master/)
+    await agent.says(/registered with the master/)
     return agent
   }
   const agent = await startAgent()

@@ -168,7 +168,7 @@ t.test('three masters, an agent and frameworks; the leader is killed', async t =
     const executed = cluster.command('mesos-execute', [`--master=${e.cluster.address}`, ...args])
     await Promise.all([stranger.exited, resolved.exited, executed.exited])
     t.equal(stranger.exit?.code, 1)
-    t.match(stranger.output, /refuses these credentials for \/test\/mesos/)
+    t.match(stranger.output, /rejects these credentials for \/test\/mesos/)
     t.equal(resolved.output, `${first}\n`)
     t.match(executed.stdout, /^hello$/m)
     t.equal(executed.exit?.code, 0)
@@ -225,7 +225,10 @@ t.test('a leader is paused; ZooKeeper is paused and restarted', async t => {
     paused.kill('SIGCONT')
     await paused.exited
     t.equal(paused.exit?.code, 1, 'it ends, for another one leads')
-    t.match(paused.output, /another master (may )?lead/)
+    t.match(
+      paused.output,
+      /another master may have become the leader|may have elected another master/,
+    )
     e.startMaster(first)
     await e.allAreBackWith(second)
 

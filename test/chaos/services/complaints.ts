@@ -3,8 +3,8 @@
 
 const EXPECTED: readonly RegExp[] = [
   /\d of \d masters vote on the registry, /,
-  /too few (members have renewed it|of the other \w+s have confirmed that this one leads)/,
-  /another \w+ (may lead by now|leads|lead:|has become the writer)/,
+  /too few members renewed it|no quorum of \w+s has renewed this one's lease/,
+  /another \w+ (may have become the leader|has become the writer)|may have elected another/,
 ]
 
 /** The errors, without the lines that follow them, and lines that are not in the form of a log. */

@@ -141,7 +141,7 @@ t.test('runs of jobs that are missing, doubled, or were not due', async t => {
 t.test("finds errors in logs, except for a leader's exit", async t => {
   const log = `--- start 1 at now
 W1128 08:00:00.000001 marathon: not connected
-E1128 08:00:00.000001 log-election(1): the lease of this leader has run out: too few members have renewed it
+E1128 08:00:00.000001 log-election(1): the leader's lease expired: too few members renewed it
 E1128 08:00:00.000001 chronos: the process ends error="another scheduler has become the writer of the log"
     LostLeadershipError: it
 E1128 08:00:00.000001 marathon: the actor failed error="x is undefined"

@@ -67,7 +67,7 @@ export class DockerExecs {
       if (stop.aborted) {
         const end = () => signalMarked(cgroups, id, `${MARK}=${mark}`, 'SIGKILL')
         await end()
-        for (const ms of SWEEP_DELAYS_MS) clock.delay(ms, end)
+        for (const ms of SWEEP_DELAYS_MS) clock.delay(ms, () => void end())
       }
       // `docker exec` exits with the program's status, or with 1 if the container does not run. A container ends with its first process.
       const hasEnded = firstStart !== undefined && startTimeOf(first) !== firstStart
@@ -109,7 +109,7 @@ export class DockerExecs {
       this.#joined.delete(process.pid)
       records.removeEnvironment(joined)
       await signal('SIGKILL')
-      for (const ms of SWEEP_DELAYS_MS) clock.delay(ms, () => signal('SIGKILL'))
+      for (const ms of SWEEP_DELAYS_MS) clock.delay(ms, () => void signal('SIGKILL'))
       return waitStatus
     }
     return { ...process, exited: ended() }

@@ -209,6 +209,10 @@ t.test('runs eight plugins concurrently, with time and output limits', async t =
   answer(second, 0, 'x'.repeat(2 ** 20))
   t.equal((await runs[1])?.ok, true)
   answer(third, 0, 'x'.repeat(2 ** 20 + 1), 'note')
-  t.strictSame(await runs[2], { ok: false, stdout: '', stderr: 'the command printed too much output; note' })
+  t.strictSame(await runs[2], {
+    ok: false,
+    stdout: '',
+    stderr: 'the command printed too much output; note',
+  })
   t.equal(machine.children.length, 9)
 })
