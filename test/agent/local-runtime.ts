@@ -2,21 +2,24 @@
 
 import type { Actor } from '../../src/actors/actor.ts'
 import { Runtime } from '../../src/actors/runtime/runtime.ts'
+import type { Fatal } from '../../src/actors/runtime/runtime-options.ts'
 import { systemClock } from '../../src/actors/system/system-clock.ts'
 import { silentLogger } from '../../src/base/log.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 
-export const localRuntime = (): Runtime =>
+const rethrow: Fatal = (_, error) =>
+  process.nextTick(() => {
+    throw error
+  })
+
+export const localRuntime = (fatal = rethrow): Runtime =>
   new Runtime({
     address: 'local:0',
     clock: systemClock,
     random: new SeededRandom([1, 2, 3, 4]),
     transport: { dial() {}, onChannel() {}, close: async () => {} },
     log: silentLogger,
-    fatal: (_, error) =>
-      process.nextTick(() => {
-        throw error
-      }),
+    fatal,
   })
 
 /** Spawns an actor in a runtime of its own. */

@@ -7,6 +7,7 @@
 
 import type { Clock } from '../../../actors/clock.ts'
 import type { Runtime } from '../../../actors/runtime/runtime.ts'
+import { deferred } from '../../../base/deferred.ts'
 import type { Amounts } from '../spec/container.ts'
 import { LocalActor, type Resume } from '../spec/local-actor.ts'
 import type { PersistentVolume } from '../spec/persistent-volumes.ts'
@@ -31,6 +32,7 @@ export interface ActorServices {
 
 export class ContainerizerActor extends LocalActor implements Implementation {
   #containers!: Implementation
+  readonly #terminated = deferred()
 
   /** Spawns the actor, and has `start` create the containerizer that runs in it. */
   static async spawn(
@@ -104,8 +106,14 @@ export class ContainerizerActor extends LocalActor implements Implementation {
     return this.request('add volumes', () => this.#containers.addVolumes(containerId, volumes))
   }
 
-  close() {
-    return this.request('close', () => this.#containers.close())
+  /** Runs after the earlier requests, or after a failure of this actor, which shuts the agent down. */
+  async close(): Promise<void> {
+    await Promise.race([this.request('close', () => {}), this.#terminated.promise])
+    await this.#containers.close()
+  }
+
+  protected override finalize(): void {
+    this.#terminated.resolve()
   }
 
   // These queries change no container, so they read the state between two turns.

@@ -365,14 +365,15 @@ export class Containerizer implements Processes {
     await this.#o.provisioner?.prune(excluded)
   }
 
+  /** Does not use `resume`, since the actor may have failed. */
   async close(): Promise<void> {
     // Clearing the containers stops the watch of their limits.
     this.#containers.clear()
     for (const stop of this.#launching.values()) stop.abort()
-    await this.#after(this.#o.launcher.close())
-    for (const isolator of this.#o.isolators) await this.#after(isolator.close?.())
-    await this.#after(this.#o.logger.close?.())
-    await this.#after(this.#o.provisioner?.close())
+    await this.#o.launcher.close()
+    for (const isolator of this.#o.isolators) await isolator.close?.()
+    await this.#o.logger.close?.()
+    await this.#o.provisioner?.close()
   }
 
   /** As `resume`, for the result of a method that is optional or may be synchronous. */
