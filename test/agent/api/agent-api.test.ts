@@ -126,7 +126,7 @@ t.test('a session streams its output and exit status, and ends with its client',
     JSON.parse(JSON.stringify({ type: 'WAIT_NESTED_CONTAINER', wait_nested_container: end })),
     'also later',
   )
-  t.match((await post(s, session(id('one')))).text, /is known already/)
+  t.match((await post(s, session(id('one')))).text, /already exists/)
   const remove = { type: 'REMOVE_CONTAINER', remove_container: { container_id: id('one') } }
   t.equal((await post(s, remove)).status, 200)
   t.equal((await post(s, wait)).status, 404)
@@ -185,7 +185,7 @@ t.test('a nested container, and signals', async t => {
   t.equal((await post(s, kill())).status, 404, 'it has ended')
   t.strictSame(joins.killed, ['SIGTERM'])
   const task = { type: 'KILL_CONTAINER', kill_container: { container_id: parent } }
-  t.match((await post(s, task)).text, /is ended by its scheduler/)
+  t.match((await post(s, task)).text, /belongs to a task or executor/)
 })
 
 t.test('a client that disconnects while waiting for a task leaks nothing', async t => {

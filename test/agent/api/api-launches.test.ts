@@ -169,7 +169,7 @@ t.test('launches are limited per container and per agent', async t => {
   const first = await start('0')
   for (let i = 1; i < MAX_NESTED_PER_CONTAINER; i++) await start('0')
   const tooMany = (inOne: number, inAll: number) => ({
-    message: `There are too many such programs already: ${inOne} in this container, ${inAll} on this agent.`,
+    message: `Too many nested containers and sessions: ${inOne} in this container, ${inAll} on this agent.`,
   })
   await t.rejects(start('0', { own: own('more') }), tooMany(64, 64))
   t.strictSame(told, ['forgotten more with its files'])

@@ -34,15 +34,18 @@ t.test('commands that cannot be run in a container are refused', async t => {
   const cases: [object, string][] = [
     [{}, 'there is nothing to run'],
     [{ value: '' }, 'there is nothing to run'],
-    [{ value: 'a\0' }, 'a NUL is in its command'],
-    [{ value: 'a', arguments: ['a', '\0'] }, 'a NUL is in its command'],
-    [{ value: 'a', user: 'root' }, "'command.user': it runs as the user of its parent"],
-    [{ value: 'a', uris: [{ value: 'x' }] }, "'command.uris': nothing is fetched for it"],
-    [variable('S', secret), "'S': secrets are only for tasks"],
+    [{ value: 'a\0' }, 'its command contains a NUL character'],
+    [{ value: 'a', arguments: ['a', '\0'] }, 'its command contains a NUL character'],
+    [
+      { value: 'a', user: 'root' },
+      "'command.user' is not supported: it runs as the user of its parent",
+    ],
+    [{ value: 'a', uris: [{ value: 'x' }] }, "'command.uris' is not supported"],
+    [variable('S', secret), "the variable 'S' is a secret; only tasks support secrets"],
     [variable(''), "'' is no name of a variable"],
-    [variable('a=b'), "'a=b' is no name of a variable"],
-    [variable('a\0'), "'a\0' is no name of a variable"],
-    [variable('A', { value: '\0' }), "a NUL is in the variable 'A'"],
+    [variable('a=b'), "'a=b' is not a valid variable name"],
+    [variable('a\0'), "'a\0' is not a valid variable name"],
+    [variable('A', { value: '\0' }), "the variable 'A' contains a NUL character"],
   ]
   const chain = `${id('x').parent.value}.x`
   for (const [of, why] of cases) {
@@ -73,8 +76,8 @@ t.test('calls about containers that do not exist, or that the caller may not end
     post(s, named('KILL_CONTAINER', container_id, signal === undefined ? {} : { signal }))
   const ends = `Container '${chain}' cannot be found (or is already killed)`
   t.strictSame(answered(await kill(none)), [404, ends])
-  t.strictSame(answered(await kill(none, 1)), [400, 'Signal 1 cannot be sent; 9 and 15 can\n'])
-  const theirs = `Container ${parent.value} is ended by its scheduler, or by that of its executor\n`
+  t.strictSame(answered(await kill(none, 1)), [400, 'Signal 1 is not supported; use 9 or 15\n'])
+  const theirs = `Container ${parent.value} belongs to a task or executor; kill it through its scheduler\n`
   t.strictSame(answered(await kill(parent)), [400, theirs])
   const unknown = [404, `Container ${chain} cannot be found`]
   for (const type of ['WAIT_CONTAINER', 'REMOVE_CONTAINER', 'ATTACH_CONTAINER_OUTPUT']) {
@@ -87,11 +90,11 @@ t.test('calls about containers that do not exist, or that the caller may not end
   const quiet = `${parent.value}.quiet`
   t.strictSame(answered(await post(s, named('ATTACH_CONTAINER_OUTPUT', id('quiet')))), [
     400,
-    `The output of container ${quiet} goes to where it was launched from\n`,
+    `Cannot attach to the output of container ${quiet}: it goes to the launching session or to files\n`,
   ])
   t.strictSame(answered(await post(s, session(id('quiet')))), [
     400,
-    `Container ${quiet} is known already\n`,
+    `Container ${quiet} already exists\n`,
   ])
   t.equal((await kill(id('quiet'))).status, 200)
   t.strictSame(joins.killed, ['SIGKILL'], 'as without a signal')
@@ -127,7 +130,7 @@ t.test('a terminal has the default size unless its client sets one', async t => 
   )
   t.strictSame(answered(await open('d', { hostname: 'x' })), [
     400,
-    "'container.hostname': a session has what its parent has\n",
+    "'container.hostname' is not supported for a session, which runs in its parent container\n",
   ])
   const window = (rows: number, columns: number) => ({
     tty_info: { window_size: { rows, columns } },
@@ -140,7 +143,7 @@ t.test('a terminal has the default size unless its client sets one', async t => 
   ] as const) {
     t.strictSame(answered(await open('d', window(rows, columns))), [
       400,
-      'A terminal has 1 to 65535 rows and columns\n',
+      'A terminal must have 1 to 65535 rows and columns\n',
     ])
   }
   t.equal((await open('e', window(1, 65_535))).status, 200)
@@ -195,7 +198,7 @@ t.test('input for a container with a terminal of its own', async t => {
     )
   t.strictSame(answered(await type(parent, [])), [
     400,
-    `Container ${parent.value} has no terminal: nothing can be sent to it\n`,
+    `Container ${parent.value} has no terminal, so it accepts no input\n`,
   ])
   const container = { type: 'MESOS', tty_info: {} }
   const launch = { command: { value: 'sleep 1000' }, container }
@@ -212,7 +215,7 @@ t.test('input for a container with a terminal of its own', async t => {
   const [half] = records(data('half'))
   t.strictSame(answered(await type(id('own'), [half!.subarray(0, 9)])), [
     400,
-    'The last record is not whole\n',
+    'The last record is incomplete\n',
   ])
   t.strictSame(typed.splice(0), ['closed'])
   made.end(0)
@@ -259,14 +262,14 @@ t.test('a failed call affects nothing else', async t => {
   const { s, id } = await apiScene({ pruneImages })
   t.strictSame(answered(await post(s, { type: 'PRUNE_IMAGES' })), [
     500,
-    'The request failed inside the server; its log says why.\n',
+    "Internal server error; see the agent's log.\n",
   ])
   t.ok(s.log.messages('error').includes('a call failed'))
   t.equal((await s.get('/health')).status, 200)
   Object.assign(s.processes, { join: undefined })
   t.strictSame(answered(await post(s, session(id('x')))), [
     400,
-    'This agent runs nothing in containers.\n',
+    'This agent cannot run commands in containers.\n',
   ])
   Object.assign(s.processes, { join: () => Promise.reject(new Error('a bug')) })
   t.equal((await post(s, session(id('x')))).status, 500)

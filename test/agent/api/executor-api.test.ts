@@ -89,7 +89,11 @@ t.test('calls that the agent refuses', async t => {
   await refused(400, { type: 'UPDATE' }, /Expecting 'update' to be present/)
   await refused(400, { ...subscribe, framework_id: { value: 'F9' } }, /Framework cannot be found/)
   await refused(400, { ...subscribe, executor_id: { value: 'x' } }, /Executor cannot be found/)
-  await refused(403, { ...subscribe, executor_id: { value: 'own' } }, /runs this executor itself/)
+  await refused(
+    403,
+    { ...subscribe, executor_id: { value: 'own' } },
+    /This executor is built in and cannot connect over HTTP/,
+  )
   await refused(403, update({ uuid: uuid() }), /Executor is not subscribed/)
   await refused(415, subscribe, /Expecting 'Content-Type' of/, { 'content-type': 'text/plain' })
   await refused(406, subscribe, /Expecting 'Accept' to allow/, { accept: 'text/plain' })
@@ -227,10 +231,16 @@ t.test('reports conflicting HTTP executor flags', t => {
   ]
   for (const [more, error] of [
     [{}],
-    [{ authenticate_http_executors }, /needs a key for their tokens/],
+    [
+      { authenticate_http_executors },
+      /Flag '--authenticate_http_executors' requires '--jwt_secret_key'/,
+    ],
     [{ authenticate_http_executors, ...key }],
     [{ authenticate_http_executors, ...secret }],
-    [{ ...key, ...secret }, /'--jwt_secret_key' is for clusters without a secret/],
+    [
+      { ...key, ...secret },
+      /Flag '--jwt_secret_key' cannot be combined with '--cluster_secret', from which executor tokens are derived/,
+    ],
     [path, /'--domain_socket_location' needs '--http_executor_domain_sockets'/],
     [{ ...path, http_executor_domain_sockets: true }],
     [{ http_executor_domain_sockets: true }],

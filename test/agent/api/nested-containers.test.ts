@@ -129,18 +129,36 @@ t.test('requests that the agent does not support are refused', async t => {
   const refusals: [object, RegExp][] = [
     [{ container: { ...MESOS, mesos: { image } } }, /does not support container images without/],
     [linux({ ipc_mode: 'PRIVATE' }), /does not support IPC namespaces .* 'namespaces\/ipc'/],
-    [linux({ share_pid_namespace: true }), /share its parent's namespaces/],
-    [linux({ share_cgroups: false }), /'share_cgroups' is false/],
-    [{ ...linux({ share_cgroups: true }), ...cpus }, /'share_cgroups' is true/],
+    [
+      linux({ share_pid_namespace: true }),
+      /linux_info': to share the parent's namespaces, launch without 'container'/,
+    ],
+    [linux({ share_cgroups: false }), /share_cgroups': false requires 'resources'/],
+    [
+      { ...linux({ share_cgroups: true }), ...cpus },
+      /share_cgroups': true cannot be combined with 'resources'/,
+    ],
     [{ ...cpus, limits: { mem: { value: 9 } } }, /needs the isolator 'cgroups\/mem'/],
-    [{ limits: { mem: { value: 9 } } }, /'limits' are above 'resources'/],
+    [{ limits: { mem: { value: 9 } } }, /limits' requires 'resources'/],
     [{ resources: [scalar('mem', -5)] }, /'resources': Resource .* is invalid/],
     [{ resources: [scalar('gpus', 1)] }, /of gpus it has what its parent has/],
-    [{ container: { ...MESOS, hostname: 'x' } }, /in its parent's network/],
-    [{ container: { type: 'DOCKER', docker: { image: 'x' } } }, /only MESOS containers/],
+    [
+      { container: { ...MESOS, hostname: 'x' } },
+      /container\.network_infos' and 'hostname' are not supported: a nested container uses its parent's network/,
+    ],
+    [
+      { container: { type: 'DOCKER', docker: { image: 'x' } } },
+      /container\.type' must be MESOS for a nested container/,
+    ],
     [{ command: {} }, /there is nothing to run/],
-    [{ resources: [{ ...scalar('disk', 5), disk: {} }] }, /persistent volumes and disks are for/],
-    [{ container: { ...MESOS, network_infos: [{}] } }, /in its parent's network/],
+    [
+      { resources: [{ ...scalar('disk', 5), disk: {} }] },
+      /resources': only tasks can have persistent volumes and disks/,
+    ],
+    [
+      { container: { ...MESOS, network_infos: [{}] } },
+      /container\.network_infos' and 'hostname' are not supported: a nested container uses its parent's network/,
+    ],
   ]
   for (const [more, said] of refusals) {
     const answer = await post(s, launch(id('x'), more))
@@ -160,7 +178,7 @@ t.test('a nested container shares some settings with its parent and overrides ot
   const { s, id } = await apiScene({ isolation })
   const linux = (linux_info: object) => ({ container: { ...MESOS, linux_info } })
   const cpus = { resources: [scalar('cpus', 1)] }
-  const shared = /is to share its parent's namespaces is launched without 'container'/
+  const shared = /linux_info': to share the parent's namespaces, launch without 'container'/
   const cases: [object, RegExp | undefined][] = [
     [linux({ share_pid_namespace: true }), undefined],
     [linux({ ipc_mode: 'SHARE_PARENT' }), shared],
@@ -203,7 +221,7 @@ t.test('containers of Docker cannot contain others', async t => {
   await s.reaches('whale', 'TASK_RUNNING')
   const parent = { value: s.processes.launched.at(-1)!.spec.containerId }
   const answer = await post(s, launch({ value: 'x', parent }))
-  t.match(answer, { status: 400, text: /run by Docker, which nests no containers/ })
+  t.match(answer, { status: 400, text: /Docker containers do not support nested containers/ })
 })
 
 t.test("a nested container inherits its parent's limit for resources it does not request", t => {

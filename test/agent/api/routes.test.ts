@@ -37,6 +37,6 @@ t.test('/state waits up to 500 ms for pending operations', async t => {
 t.test('an internal error returns 500 and is logged', async t => {
   const { ask, log } = routes({})
   const request = { method: 'POST', headers: JSON_TYPE, body: bytes('{"type":"GET_TASKS"}') }
-  t.match(await ask('/api/v1', request), { status: 500, body: /its log says why/ })
+  t.match(await ask('/api/v1', request), { status: 500, body: /Internal server error/ })
   t.strictSame(log.messages('error'), ['a call failed'])
 })

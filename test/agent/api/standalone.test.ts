@@ -158,7 +158,10 @@ t.test('rejects unsupported launch requests', async t => {
   const { s } = await apiScene()
   const mem = { resources: [scalar('mem', 64)] }
   const refusals: [object, RegExp][] = [
-    [{ container: { type: 'DOCKER', docker: { image: 'x' } } }, /only MESOS containers/],
+    [
+      { container: { type: 'DOCKER', docker: { image: 'x' } } },
+      /container\.type' must be MESOS for a standalone container/,
+    ],
     [{ container: { type: 'MESOS', linux_info: { ipc_mode: 'PRIVATE' } } }, /'namespaces\/ipc'/],
     [{ container: { type: 'MESOS', network_infos: [{ name: 'x' }] } }, /'network\/cni'/],
     [{ ...mem, limits: { mem: { value: 128 } } }, /needs the isolator 'cgroups\/mem'/],
@@ -167,7 +170,10 @@ t.test('rejects unsupported launch requests', async t => {
     [{ resources: [scalar('gpus', 1)] }, /nothing here gives a container gpus/],
     [{ resources: [scalar('mem', -5)] }, /Resource .* is invalid/],
     [{ command: {} }, /there is nothing to run/],
-    [{ resources: [{ ...scalar('disk', 5), disk: {} }] }, /persistent volumes and disks are for/],
+    [
+      { resources: [{ ...scalar('disk', 5), disk: {} }] },
+      /resources': only tasks can have persistent volumes and disks/,
+    ],
     [{ resources: [{ ...scalar('mem', 5), revocable: {} }] }, /must be non-revocable/],
     [{ resources: [{ ...scalar('mem', 5), role: 'ads' }] }, /must be unreserved/],
     [{ container: { type: 'MESOS', linux_info: { share_cgroups: true } } }, /no parent to share/],

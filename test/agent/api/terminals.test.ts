@@ -93,7 +93,10 @@ t.test('only authorized callers can open a terminal', async t => {
   const { s, done, open, parent } = await opened({
     printableFlags: { authenticate_http_readwrite: 'true' },
   })
-  t.match(await open(), { refusal: /wants to know who/ })
+  t.match(await open(), {
+    refusal:
+      /This agent requires an authenticated user for terminals, but its master does not authenticate/,
+  })
   t.match(await open({ by: 'ops' }), { terminal: /./ })
   t.match(await open({ by: 'ops', container_id: { value: 'other' } }), {
     refusal: /does not exist/,
@@ -180,6 +183,6 @@ t.test('invalid terminal sizes are ignored, and a failed resize is not fatal', a
   t.strictSame(joins.typed, [])
   t.match(await open({ size: { rows: 0, columns: 0 } }), { refusal: /^A terminal has 1 to 65535/ })
   Object.assign(s.processes, { join: () => Promise.reject(new Error('a bug')) })
-  t.strictSame(await open(), { refusal: 'The agent failed to open it; its log says why.' })
-  t.ok(s.log.messages('error').includes('no terminal could be opened'))
+  t.strictSame(await open(), { refusal: "Failed to open the terminal; see the agent's log." })
+  t.ok(s.log.messages('error').includes('failed to open terminal'))
 })

@@ -55,7 +55,7 @@ t.test('the agent record is checked periodically and recreated if deleted', asyn
   await world.advance(1_000)
   await checkpoints.token(RUN, 'token')
   t.equal(disk.links.size, 1)
-  t.match(log.messages('warn'), [/somebody has removed checkpoints/])
+  t.match(log.messages('warn'), [/the agent's checkpoint was removed/])
 })
 
 t.test('lines round-trip, and a corrupt line is reported', t => {
@@ -253,7 +253,7 @@ t.test(
     t.strictSame(log.messages('warn'), [])
     disk.failure = new Error('no space left')
     await checkpoints.kill(RUN, record)
-    t.strictSame(log.messages('warn'), ['a kill could not be written down'])
+    t.strictSame(log.messages('warn'), ['failed to checkpoint kill'])
   },
 )
 

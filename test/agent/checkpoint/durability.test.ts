@@ -88,7 +88,7 @@ t.test('the directory of a framework is removed after its last update is written
   t.equal(disk.files.size, 0)
   disk.failure = new Error('read-only')
   await checkpoints.executorEnded(RUN)
-  t.strictSame(log.messages('warn'), ['a checkpoint could not be removed'])
+  t.strictSame(log.messages('warn'), ['failed to remove checkpoint'])
 })
 
 t.test('a write waits for the last of two removals', async t => {

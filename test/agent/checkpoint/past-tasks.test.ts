@@ -88,5 +88,5 @@ t.test('record files rotate, and the oldest are deleted', async t => {
   await add('again', next)
   t.strictSame((await ids()).slice(-2), ['63', 'again'])
   t.equal((await files()).at(-1), 34, 'in another file')
-  t.strictSame(log.messages('warn'), ['tasks that have ended could not be written down'])
+  t.strictSame(log.messages('warn'), ['failed to store completed tasks'])
 })

@@ -156,10 +156,10 @@ t.test('a corrupt file is reported, and without --strict its dependents are skip
     const disk = await written()
     t.ok(disk.files.has(file), file)
     disk.files.set(file, 'nonsense\n')
-    const why = `${file}: line 1 is no checksum and JSON`
+    const why = `${file}: line 1 is not a checksum followed by JSON`
     await t.rejects(read(disk), {
       code: 'data_damaged',
-      message: `A checkpoint of this agent cannot be read: ${why}.`,
+      message: `Cannot read a checkpoint: ${why}.`,
     })
     const found = (await read(disk, false))!
     t.strictSame([found.errors, found.abandoned], [[why], []], 'people may look at it')

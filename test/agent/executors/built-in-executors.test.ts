@@ -526,7 +526,7 @@ t.test('a group whose first sandbox cannot be made runs nothing', async t => {
   t.strictSame(b.launches, [])
   t.strictSame(b.said(0, 'a'), {
     state: 'TASK_FAILED',
-    message: 'Failed to launch container: the sandbox could not be made: no space',
+    message: 'Failed to launch container: failed to create the sandbox: no space',
     reason: 'REASON_CONTAINER_LAUNCH_FAILED',
     container_status: { container_id: nested('a').named },
   })

@@ -140,7 +140,7 @@ t.test('a failed launch kills the rest of the group', async t => {
   await s.reaches('c', 'TASK_KILLED')
   t.match(s.master.last('b'), {
     reason: 'REASON_CONTAINER_LAUNCH_FAILED',
-    message: 'Failed to launch container: the sandbox could not be made: no space',
+    message: 'Failed to launch container: failed to create the sandbox: no space',
   })
   t.equal(s.master.last('c')?.message, 'Killed before its launch')
 })

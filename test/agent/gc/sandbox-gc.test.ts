@@ -79,7 +79,7 @@ t.test('removes the oldest sandboxes first, and sooner on a full disk', async t 
   disk.fails = '/young'
   await world.advance(61_000)
   t.strictSame(disk.removed, ['/older', '/old'])
-  t.ok(log.messages('warn').includes('an old directory could not be removed'))
+  t.ok(log.messages('warn').includes('failed to remove old directory'))
   const gauges = new Map<string, () => number>()
   gc.measure({ gauge: (name: string, read: () => number) => void gauges.set(name, read) })
   t.strictSame(

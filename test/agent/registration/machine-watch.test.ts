@@ -55,7 +55,7 @@ t.test('a failed poll is retried', async t => {
   const { s, count } = await watched(new Error('no /proc'), 'cpus:4;mem:50;disk:9')
   await s.world.advance(minutes(1.5))
   t.strictSame(offered(s), [])
-  const why = 'what the machine has could not be found out'
+  const why = 'failed to detect host resources'
   t.match(s.log.records.find(({ message }) => message === why)?.fields, { error: 'no /proc' })
   await s.world.advance(minutes(2))
   t.strictSame(offered(s), ['cpus:4;mem:50;disk:9'])

@@ -356,7 +356,7 @@ t.test('an agent with fewer resources than are reserved explains the fix', async
   t.strictSame(disks(s.master.reregistrations.at(-1)!.agent.resources), [[100, 'conf', '']])
   s.crashAgent()
   s.checkpoints.files.set('/work/meta/resources/resources.info', 'x\n')
-  await t.rejects(s.restartAgent(), /What is reserved on this agent cannot be read/)
+  await t.rejects(s.restartAgent(), /Cannot read the agent's reservations and volumes/)
 })
 
 t.test('a whole disk may have another size after a restart of the machine', async t => {

@@ -18,7 +18,7 @@ t.test('registration starts immediately and is retried with backoff', async t =>
   const s = await scene({ master: false })
   await s.world.advance(20_000)
   const complaints = (): string[] => s.log.messages('warn').filter(m => m.includes('still trying'))
-  t.strictSame(complaints(), [`master ${MASTER} does not answer; still trying`])
+  t.strictSame(complaints(), [`master ${MASTER} does not answer; retrying`])
   t.match(s.log.records.find(r => r.message.includes('still trying'))!.fields, {
     attempts: 1,
     error: 'no connection',
@@ -310,7 +310,11 @@ t.test('only the master is obeyed', async t => {
   await s.world.advance(5_000)
   t.equal(s.processes.launched.length, 0)
   t.strictSame(s.shutdowns, [])
-  t.equal(s.log.messages('warn').filter(m => m === 'ignored: it is not the master').length, 3)
+  t.equal(
+    s.log.messages('warn').filter(m => m === 'ignoring message: the sender is not the master')
+      .length,
+    3,
+  )
   t.match(JSON.parse((await s.get('/state')).body), { id: 'S0' })
 })
 

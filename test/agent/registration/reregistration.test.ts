@@ -220,7 +220,7 @@ t.test('an agent that finds masters but no leader says so', async t => {
   const detector = new Detector({ id: 'M', leader: undefined, masters: () => [MASTER] })
   s.world.start(MASTER).spawn(detector, DETECTOR_ID)
   await s.world.advance(60_000)
-  const complaints = s.log.messages('warn').filter(text => text.endsWith('; still trying'))
+  const complaints = s.log.messages('warn').filter(text => text.endsWith('; retrying'))
   t.match(complaints.at(-1), /^no leading master is found: /)
 })
 

@@ -204,7 +204,7 @@ t.test('an agent has to have room for its stored reservations', t => {
   t.strictSame(log.messages(), [])
   t.strictSame(room('cpus:2', ['cpus'], reserved('cpus', 3)), parseResources('cpus:3').list())
   t.strictSame(log.messages(), [
-    'the machine has less than what is reserved on it; offered as before',
+    'the host has fewer resources than are reserved; offering the previous amounts',
   ])
   t.throws(() => room('cpus:2', [], reserved('cpus', 3)), {
     code: 'conflict',
@@ -259,7 +259,7 @@ t.test('interrupted deletions are completed, and lost data is reported', async t
   t.strictSame(
     log.records.map(({ message, fields }) => [message, fields['error']]),
     [
-      ['data of a destroyed volume could not be deleted', 'busy'],
+      ['failed to delete the data of a destroyed volume', 'busy'],
       ['tasks with this volume will fail', 'there is no data'],
     ],
   )

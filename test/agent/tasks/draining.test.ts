@@ -44,7 +44,7 @@ t.test('a drain kills all tasks with a reason, and blocks launches until reactiv
   await s.reaches('c', 'TASK_KILLED')
   t.equal(s.master.last('c')?.reason, undefined)
   const said = s.log.messages('info').filter(text => /^(told to drain|back in service)$/.test(text))
-  t.same(said, ['told to drain', 'back in service'])
+  t.same(said, ['told to drain', 'draining cancelled'])
 })
 
 t.test(
@@ -125,7 +125,7 @@ t.test('an agent whose disk is full drains all the same', async t => {
   s.checkpoints.failure = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' })
   drain(s, {})
   await s.world.until(() => s.processes.alive === 0, 'the task is killed')
-  t.ok(s.log.messages('warn').includes('draining could not be written down'))
+  t.ok(s.log.messages('warn').includes('failed to checkpoint drain'))
 })
 
 t.test('the latest configuration of a drain counts', async t => {

@@ -58,7 +58,7 @@ t.test('an agent whose containers hang, or fail by themselves, says so', async t
   const isTrial: SceneOptions['program'] = ({ argv }) =>
     argv[2] === ':' ? { durationMs: 1, exitCode: 7 } : undefined
   for (const [program, why] of [
-    [undefined, 'a container did not end within 30 s'],
+    [undefined, 'the test container did not exit within 30 s'],
     [isTrial, '/bin/sh exited with status 7'],
   ] as const) {
     const s = await scene({ options, ...(program && { program }) })

@@ -687,5 +687,5 @@ t.test('cleanup mode leaves no trace of the previous agent', async t => {
   }
   await s.restartAgent({ cleanup: true })
   t.strictSame(told, [[], []], 'that one, and the next')
-  t.ok(s.log.messages('info').includes('what the agent before this one left has been ended'))
+  t.ok(s.log.messages('info').includes("killed the previous agent's containers"))
 })

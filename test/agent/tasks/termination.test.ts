@@ -83,7 +83,7 @@ t.test('a later task whose checkpoint fails does not affect or block others', as
   t.strictSame(verdict(s.master.last('b')), [
     'TASK_FAILED',
     'REASON_CONTAINER_LAUNCH_FAILED',
-    'Failed to launch container: what the next agent has to know could not be written down: no space',
+    'Failed to launch container: failed to checkpoint the task: no space',
   ])
   t.equal(await count(s, 'container_launch_errors'), 1)
   t.strictSame(executor.seen, ['SUBSCRIBED', 'LAUNCH'])
