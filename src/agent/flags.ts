@@ -140,7 +140,7 @@ export const agentFlags = defineFlags({
     group: 'Garbage collection',
     default: DEFAULT_GC.delayMs,
     min: 0,
-    help: 'Maximum time for which the sandbox of a completed executor is retained. It shrinks as the disk fills up.',
+    help: 'Maximum time for which the sandbox of a completed executor is retained. This time gets shorter as the disk fills up.',
   }),
   gc_disk_headroom: flag.number({
     group: 'Garbage collection',

@@ -13,7 +13,7 @@ t.test('rejects an invalid option', async t => {
   const words = ['build/test/chaos/main.js', '--seed=x']
   const { status, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' })
   t.equal(status, 2)
-  t.match(stderr, /--seed must be a whole number from 0 on, not 'x'/)
+  t.match(stderr, /--seed must be an integer of at least 0, not 'x'/)
 })
 
 t.test('faults are chosen by the seed, whoever leads', async t => {

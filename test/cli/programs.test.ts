@@ -18,14 +18,14 @@ t.test('mesos-log lists its commands, and a closed pipe exits with 0', async t =
   const { out: usage } = await log('--help')
   t.match(
     usage,
-    /^Usage: mesos-log <command> \[flags\]\n\n {2}read {8}The entries[^]*\n {2}benchmark {3}Appends.*\n\n'mesos-log help/,
+    /^Usage: mesos-log <command> \[flags\]\n\n {2}read {8}Print the entries[^]*\n {2}benchmark {3}Measure appends.*\n\nRun 'mesos-log help/,
   )
   for (const word of ['help', '-h']) t.strictSame(await log(word), printed(usage))
   t.strictSame(await log(), { status: 1, out: '', err: usage })
   t.strictSame(await log('qqqq'), {
     status: 1,
     out: '',
-    err: `mesos-log: 'qqqq' is no sub-command.\n\n${usage}`,
+    err: `mesos-log: unknown command 'qqqq'.\n\n${usage}`,
   })
   for (const [, name] of usage.matchAll(/^ {2}(\S+)/gm))
     t.match(await log('help', name!), { status: 0, out: `Usage: mesos-log ${name} ` })

@@ -181,7 +181,7 @@ t.test('released commands keep their arguments, flags and defaults', async t => 
 t.test('invalid values are rejected before any request', async t => {
   const address = "'x' is not host:port."
   for (const [command, argv, said] of [
-    [psCommand, ['--master=a:b:c'], "'a:b:c' is not the address of a master, host:port"],
+    [psCommand, ['--master=a:b:c'], "'a:b:c' is not a master address (host:port)"],
     [psCommand, ['--master=zk://a'], 'it needs the path of a node'],
     [psCommand, [`--cluster_secret=short`], 'the value is wrong; expected at least 32'],
     [topCommand, ['--rounds=0'], 'expected'],
@@ -191,7 +191,11 @@ t.test('invalid values are rejected before any request', async t => {
     [scheduleCommand, ['--for=soon', 'h'], "'soon' is not a duration"],
     [quotaCommand, ['eng', '--lend=perhaps'], "'perhaps'"],
     [restoreCommand, ['--from=/x', '--work_dir=/x', '--self=a:1,b:1'], 'expected one address'],
-    [relocateCommand, ['--path=/x', '--masters=a:1,a:1', '--self=a:1'], 'each once'],
+    [
+      relocateCommand,
+      ['--path=/x', '--masters=a:1,a:1', '--self=a:1'],
+      'distinct master addresses',
+    ],
     [relocateCommand, ['--path=/x', '--masters=a:1', '--self=a:1,b:1'], 'expected one address'],
     [replayCommand, ['--path=/x', '--serve=x'], "'x' is not an address"],
     [replayCommand, ['--path=/x', '--grep=['], 'Invalid regular expression'],

@@ -88,7 +88,11 @@ t.test('tasks of one ACCEPT share what is left of a reservation', t => {
   ])
   return run(t, keeper, async c => {
     await c.world.advance(1_000)
-    t.match(keeper.told, [/t2 TASK_DROPPED Too little/, /t1 TASK_STARTING/, /t1 TASK_RUNNING/])
+    t.match(keeper.told, [
+      /t2 TASK_DROPPED The reservation .* is insufficient/,
+      /t1 TASK_STARTING/,
+      /t1 TASK_RUNNING/,
+    ])
     t.ok(keeper.offered?.equals(parseResources('cpus:2;mem:1024;disk:1000')), 'the rest is offered')
   })
 })

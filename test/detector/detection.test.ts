@@ -245,7 +245,7 @@ t.test('why no leader is found', async t => {
   await s.world.advance(10_000)
   t.match(
     finder.detector.trouble,
-    `${A} says that ${C} leads; ${B} says that ${C} leads; ${C} does not respond`,
+    `${A} reports ${C} as the leader; ${B} reports ${C} as the leader; ${C} does not respond`,
   )
   t.strictSame(finder.heard, [])
   s.start(C)

@@ -69,7 +69,7 @@ t.test('reports each change of the leader', async t => {
 t.test('a missing path is reported and awaited', async t => {
   const { world, zk, finder, log } = finding()
   await world.advance(1_000)
-  const said = log.records.filter(r => r.message.includes('there is no /mesos in ZooKeeper'))
+  const said = log.records.filter(r => r.message.includes('/mesos does not exist in ZooKeeper'))
   t.equal(said.length, 1)
   t.match(said[0]!.fields, { servers: ['z:2181'], path: '/mesos' })
   zk.put('/mesos', '')

@@ -83,5 +83,5 @@ t.test('the status says whether the leader is not ready, slow or gone', async t 
   t.strictSame(seen, [])
   t.equal((await ask()).status, 504)
   world.crash(LEADER)
-  t.match(await ask(), { status: 502, body: `The leader, ${LEADER}, does not answer` })
+  t.match(await ask(), { status: 502, body: `The leader, ${LEADER}, does not respond` })
 })

@@ -69,7 +69,7 @@ t.test('a surplus process exits with a reason; a replacement stays', async t => 
   trio.start('10.0.0.4:80')
   await trio.world.advance(3 * SESSION_MS)
   t.match(trio.world.fatalities, [
-    { error: { message: /^A quorum of 2 belongs to 3 schedulers, but ZooKeeper lists 4/ } },
+    { error: { message: /^A quorum of 2 allows 3 schedulers, but ZooKeeper lists 4/ } },
   ])
   trio.crash(HOSTS.find(host => host !== trio.leader)!)
   trio.start('10.0.0.5:80')

@@ -750,7 +750,10 @@ t.test('a scheduler that waits to tear down hears nothing more', async t => {
   world.start(MASTER).spawn(back, 'master')
   await world.advance(4_900)
   t.strictSame([scheduler.ended, scheduler.heard.slice(2)], [undefined, []])
-  t.equal(log.messages('warn').filter(text => text.includes('the master is away')).length, 1)
+  t.equal(
+    log.messages('warn').filter(text => text.includes('the master is disconnected')).length,
+    1,
+  )
   await world.stop()
 })
 

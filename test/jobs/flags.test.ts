@@ -39,7 +39,7 @@ t.test('--zk_hosts and --zk_path form a ZooKeeper URL', t => {
   t.equal(url(), undefined)
   t.equal(url('--zk_hosts=h1:2181,h2'), 'zk://h1:2181,h2/chronos/state')
   t.equal(url('--zk_hosts=zk://h1:2181/mesos', '--zk_path=/c'), 'zk://h1:2181/c')
-  t.match(url('--zk_hosts=h1:x'), /'h1' is not a server of ZooKeeper/)
+  t.match(url('--zk_hosts=h1:x'), /'h1' is not a ZooKeeper server address/)
   t.match(url('--zk_hosts=ada:engine@h1'), /user and password in --zk=/)
   t.equal(url('--zk_hosts=h1', '--zk_path=c'), 'zk://h1/c')
   t.match(url('--zk_hosts=h1', '--zk_path=/c//d'), /'\/c\/\/d' is not the path of a node/)

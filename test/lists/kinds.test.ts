@@ -142,10 +142,7 @@ t.test('tasks', async t => {
   t.equal(withStrange('state=running'), '', 'a state of a later version')
   t.equal(withStrange(''), 'e')
   t.strictSame(KINDS.tasks.filters['state']!.names(strange), ['task_paused'])
-  t.match(
-    find('state=paused'),
-    /^There is no state 'paused'. Expecting one or more of active, unre/,
-  )
+  t.match(find('state=paused'), /^Unknown state 'paused'. Expecting one or more of active, unre/)
 })
 
 const agent = (id: string, more: Partial<ListedAgent>): ListedAgent => ({
@@ -208,7 +205,7 @@ t.test('agents', async t => {
     'search=drained': 'b',
     'search=:5051': 'a b',
   })
-  t.match(find('state=lost'), /^There is no state 'lost'. Expecting one or more of active, drain/)
+  t.match(find('state=lost'), /^Unknown state 'lost'. Expecting one or more of active, drain/)
 })
 
 const framework = (id: string, more: Partial<ListedFramework>): ListedFramework => ({
@@ -289,7 +286,7 @@ t.test('frameworks', async t => {
     'search=p2': 'a',
     'search=ops': 'a',
   })
-  t.match(find('state=lost'), /^There is no state 'lost'. Expecting one or more of active, inact/)
+  t.match(find('state=lost'), /^Unknown state 'lost'. Expecting one or more of active, inact/)
 })
 
 t.test('offers', async t => {

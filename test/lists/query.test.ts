@@ -43,7 +43,7 @@ t.test('the refusal of a query says what is expected', async t => {
   const numbers = "Expecting non-negative integers as 'offset' and 'limit'."
   for (const wrong of ['offset=-1', 'limit=1.5', 'limit=x', 'offset=1e3', 'limit=1234567890123456'])
     t.equal(asked(wrong), numbers, wrong)
-  t.match(asked('state=failed,ended'), /^There is no state 'ended'\. Expecting one or more of act/)
+  t.match(asked('state=failed,ended'), /^Unknown state 'ended'\. Expecting one or more of act/)
   t.equal(
     asked('sort=-size'),
     "Unknown sort key 'size'. Expecting one of id, name, framework, hostname, state, role, message, " +

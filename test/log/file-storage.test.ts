@@ -853,7 +853,7 @@ t.test('a torn entry that looks like batches everywhere is cut as soon as any ot
   encodeBatch([write(1, 'x'.repeat(700))], 1, at).copy(bytes, at)
   t.throws(() => scanSegment('a', bytes, 1, true, () => t.fail()), {
     code: 'data_damaged',
-    message: new RegExp(`at byte ${at} valid`),
+    message: new RegExp(`valid records follow at byte ${at}`),
   })
 })
 

@@ -54,7 +54,8 @@ t.test('a replica recovers from a bit flip in any file while it was down', async
     await e.voting(damaged)
     const got = await read(e, damaged, end).catch((error: unknown) => String(error))
     t.strictSame(got, all, `seed ${seed}`)
-    if (damaged.log!.warnings.some(warning => /put aside/.test(warning))) putAside++
+    if (damaged.log!.warnings.some(warning => /moved to the directory "damaged"/.test(warning)))
+      putAside++
     if (e.logger.messages('info').includes('repaired the damaged value')) healed++
     // The mended value is there the next time, and the log goes on with the other two.
     e.crash(damaged, 'kept')

@@ -58,8 +58,8 @@ t.test('faults in the records of the batch itself are reported', t => {
   const restated = [status(5), held(1, 5), held(2, 5)]
   t.match(begun().add(restating(restated, [vote(1, 5, 'x')])), [/carries two values/])
   t.match(begun().add(restating(restated, [vote(2, 3, 'b')])), [/though 5 was promised/])
-  t.match(begun().add(restating(restated, [status(4)])), [/sinks from 5 to 4/])
-  t.match(begun().add(restating([status(4)], [])), [/sinks from 5 to 4/], 'restated wrongly')
+  t.match(begun().add(restating(restated, [status(4)])), [/decreases from 5 to 4/])
+  t.match(begun().add(restating([status(4)], [])), [/decreases from 5 to 4/], 'restated wrongly')
   t.end()
 })
 

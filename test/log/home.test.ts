@@ -62,7 +62,7 @@ t.test('where a replica may vote', async t => {
     [list('a:1', ...three), alone('a:1'), /its log would diverge/],
     [list('a:1', ...three), list('a:1', 'a:1', 'b:1', 'd:1'), /mesos-log members/],
     [list('a:1', ...three), live('a:1', 3), /a quorum of 3/],
-    [live('a:1', 2), alone('a:1'), /Alone/],
+    [live('a:1', 2), alone('a:1'), /alone, its log would diverge/],
     [live('a:1', 2), live('a:1', 4), /a quorum of 4/],
     [live('a:1', 1), live('a:1', 2), /a quorum of 2/],
     [list('b:1', ...three), list('c:1', ...three), /belongs to the process at b:1.*relocate/],

@@ -663,7 +663,10 @@ t.test('a record too large for a message is refused, and the writer writes on', 
     writer.append(new Uint8Array(64 * 1024 * 1024)),
     writer.append(bytes('a')),
   ]
-  await t.rejects(e.run(refused), { code: 'too_large', message: /64MB is too large.*63MB at most/ })
+  await t.rejects(e.run(refused), {
+    code: 'too_large',
+    message: /64MB is too large.*limit for an entry is 63MB/,
+  })
   t.equal(await e.run(written), 1)
   t.equal(await e.run(writer.append(new Uint8Array(63 * 1024 * 1024))), 2)
   await finish(e, t)

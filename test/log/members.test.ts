@@ -63,7 +63,7 @@ t.test('decides what members there are after a change', async t => {
   t.same(nextMembers([a, b, c], a, { remove: b }), { members: [a, c] })
   t.match(nextMembers([a, b], a, { add: b }), { why: /b:1 is a member already/ })
   t.match(nextMembers([a, b], a, { remove: c }), { why: /not a member; the members are a:1, b:1/ })
-  t.match(nextMembers([a, b], a, { remove: a }), { why: /leads/ })
+  t.match(nextMembers([a, b], a, { remove: a }), { why: /is the leader/ })
   t.match(nextMembers([], a, { add: b }), { why: /--masters/ })
 })
 
@@ -209,10 +209,10 @@ t.test('a change that cannot be made is refused, with a reason', async t => {
   const [one, two, three] = e.members as [Process, Process, Process]
   const writer = await e.elect(one)
   await e.append(writer, 'a')
-  t.match(await e.change(two, { add: address(4) }), { type: 'refused', why: /does not lead/ })
+  t.match(await e.change(two, { add: address(4) }), { type: 'refused', why: /is not the leader/ })
   t.match(await e.change(one, { add: address(4) }), {
     type: 'refused',
-    why: /does not answer.*--masters/,
+    why: /does not respond.*--masters/,
   })
   t.match(await e.change(one, { add: address(2) }), { type: 'refused', why: /member already/ })
   t.match(await e.change(one, { remove: address(1) }), { type: 'refused', why: /Stop it, so that/ })

@@ -62,7 +62,7 @@ t.test(
     const test = new ActorTest(log)
     const service = test.ref(LogService)
     t.strictSame(await service.ask('members', {}), { members: THREE, quorum: 2, version: 0 })
-    t.match(await service.ask('change', { add: 'd:1' }), { why: 'This one does not lead.' })
+    t.match(await service.ask('change', { add: 'd:1' }), { why: 'This master is not the leader.' })
     t.strictSame([log.ensembleSize, log.recovered], [3, false])
     const home = { self: SELF, kind: 'list', members: THREE, quorum: 2 }
     t.strictSame(storage.records, [{ type: 'home', home }])

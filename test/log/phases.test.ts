@@ -400,7 +400,7 @@ t.test('a new member needs an empty disk with the whole log, and a majority besi
   const guest = (first: Standing, then: Standing) =>
     add((at, below) => (at !== D ? {} : below === 5 ? first : then))
   t.match((await guest({ status: 'VOTING' }, {})).outcome, { why: /has a log already/ })
-  t.match((await guest(undefined, {})).outcome, { why: /does not answer/ })
+  t.match((await guest(undefined, {})).outcome, { why: /does not respond/ })
   t.strictSame((await guest({ settled: false }, {})).outcome, {
     type: 'catching up',
     learnedBelow: 2,

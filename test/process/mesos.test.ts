@@ -131,7 +131,7 @@ t.test('mesos NAME is mesos-NAME: beside it, or on the PATH', async t => {
   t.equal(help.status, 0)
   t.match(
     help.printed,
-    /^Usage: mesos <command>[^]*\n {2}actors .*mailboxes[^]*\n {2}greet +mesos-greet\n/,
+    /^Usage: mesos <command>[^]*\n {2}actors +List the actors[^]*\n {2}greet +mesos-greet\n/,
   )
   t.notMatch(help.printed, /notes/)
   t.match(

@@ -85,6 +85,9 @@ export async function statusAcknowledged(
     await a.actor.resume(saveStored(a))
   } catch (error) {
     // The next agent sends the status once more.
-    a.log.warn({ error: messageOf(error) }, 'failed to checkpoint acknowledgement')
+    a.log.warn(
+      { operation: uuid, error: messageOf(error) },
+      'failed to checkpoint the acknowledgement of an operation status',
+    )
   }
 }

@@ -29,7 +29,7 @@ const quotaFlags = defineFlags({
   guarantee: amounts('Resources guaranteed to the role.'),
   limit: amounts('Maximum resources that the role may use.'),
   lend: flag.choice(['yes', 'no'], {
-    help: 'Lend idle guaranteed resources to other roles, whose tasks are killed when the role needs them. A new quota is lent by default.',
+    help: 'Lend idle guaranteed resources to other roles, whose tasks are killed when the role needs them. Default: yes for a new quota, otherwise unchanged.',
   }),
   remove: flag.boolean({ help: 'Remove guarantees and limits of the role.', default: false }),
   force: flag.boolean({

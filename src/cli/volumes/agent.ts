@@ -52,7 +52,7 @@ export async function* download(
     yield* response
   } catch (error) {
     throw new UserError('connection_lost', `The backup is incomplete: ${messageOf(error)}.`, {
-      hint: `A task may have started on the volume. Check the log of the agent at ${agent.address}.`,
+      hint: `A task may have started using the volume, which aborts the backup. Check the log of the agent at ${agent.address}.`,
       cause: error,
     })
   }

@@ -12,7 +12,7 @@ t.test('rejects an invalid option', async t => {
   const words = ['build/test/chaos/main.js', 'agent', '--kinds=agents']
   const { status, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' })
   t.equal(status, 2)
-  t.match(stderr, /--kinds: there is no 'agents'/)
+  t.match(stderr, /--kinds: unknown value 'agents'/)
 })
 
 t.test('the seed determines the whole round', async t => {

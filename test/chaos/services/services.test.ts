@@ -14,7 +14,7 @@ t.test('rejects an invalid option', async t => {
   const words = ['build/test/chaos/main.js', 'services', '--kinds=kill masters']
   const { status, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' })
   t.equal(status, 2)
-  t.match(stderr, /--kinds: there is no 'kill masters'/)
+  t.match(stderr, /--kinds: unknown value 'kill masters'/)
 })
 
 t.test('the seed determines the whole round', async t => {

@@ -94,7 +94,7 @@ t.test('errors name the file, line and key', async t => {
     ],
     [
       ['[master]', 'address = "a b"'],
-      "line 2: 'master.address' is invalid: 'a b' is not the address",
+      "line 2: 'master.address' is invalid: 'a b' is not a master address",
     ],
     [['[master]', 'address = 5050'], "line 2: 'master.address' must be a string."],
     [['[master]', 'address = "https://x"'], "line 2: 'master.address' must be host:port: masters"],

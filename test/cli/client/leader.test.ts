@@ -82,12 +82,14 @@ t.test('the timeout error explains why no leader was found', async t => {
   const standby = await master(t, () => ({ id: 's', leading: false }))
   const gone = await goneMaster(t)
   await t.rejects(leaderAddress(`${standby},${gone}`, 300), {
-    message: `Failed to detect master from '${standby},${gone}' within 300ms: ${standby} answers that nobody leads; ${gone} does not answer.`,
+    message: `Failed to detect master from '${standby},${gone}' within 300ms: ${standby} reports no leader; ${gone} does not respond.`,
   })
   const silent = await server(t, () => {})
-  await t.rejects(leaderAddress(silent, 300), { message: /within 300ms: \S+ does not answer/ })
+  await t.rejects(leaderAddress(silent, 300), { message: /within 300ms: \S+ does not respond/ })
   const elected: string = await master(t, () => ({ leading: false, leader: named(elected) }))
-  await t.rejects(leaderAddress(elected, 300), { message: /: \S+ is about to lead\./ })
+  await t.rejects(leaderAddress(elected, 300), {
+    message: /: \S+ is elected and still recovering\./,
+  })
   t.equal(await leaderAddress(gone), gone, 'the request fails at once')
 })
 

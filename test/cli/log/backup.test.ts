@@ -65,7 +65,7 @@ t.test('a backup can be read, and only a restored one can be started', async t =
   const restoring = [`--from=${backup}`, `--work_dir=${next}`, '--self=a:1']
   t.match(await mesosLog('restore', ...restoring), {
     status: 0,
-    out: /^.* is restored\. It has .*2 agents.*\n\nGiven up[^]*EMPTY work_dir[^]*members --master=a:1 --add/,
+    out: /^.* is restored\. It has .*2 agents.*\n\nLater writes of the masters are lost[^]*EMPTY work_dir[^]*members --master=a:1 --add/,
   })
   // The flags may name all masters, of which the log has only this one.
   t.strictSame(await open(join(next, 'replicated_log'), 'a:1', ['a:1', 'b:1', 'c:1']), [])

@@ -113,7 +113,7 @@ t.test('read and export', async t => {
     "Only one of '--work_dir' and '--path' can be given.",
   ])
   await t.rejects(said(exportCommand, where, `--output=${dir}/none/out`), {
-    message: /^It cannot be written: ENOENT/,
+    message: /^Failed to write the output file: ENOENT/,
   })
 })
 

@@ -200,7 +200,7 @@ t.test('static endpoints are served, and unsupported ones rejected', async t => 
 t.test('the listen address is parsed', async t => {
   t.strictSame(parseListen('10.0.0.1:80'), { ip: '10.0.0.1', port: 80 })
   for (const text of ['127.0.0.1:0', '127.0.0.1:65535']) t.equal(listenProblem(text), undefined)
-  t.equal(listenProblem('127.0.0.1:65536'), 'there is no port 65536')
+  t.equal(listenProblem('127.0.0.1:65536'), 'invalid port 65536')
   t.match(listenProblem('127.0.0.1'), "'127.0.0.1' is not an address, such as")
   t.match(listenProblem('host:80'), "'host'")
 })

@@ -724,7 +724,9 @@ t.test('an agent with oversized info is refused', async t => {
   const agent = c.agent({ attributes })
   agent.register()
   await c.settle()
-  t.match(agent.of('shutdown'), [{ message: /^Agent is described in \d+ bytes, and 256KB/ }])
+  t.match(agent.of('shutdown'), [
+    { message: /^Agent is \d+ bytes when encoded, and the limit is 256KB/ },
+  ])
   t.same((await c.json('/state')).slaves, [])
 })
 

@@ -150,7 +150,7 @@ t.test('a master beyond the maximum for the quorum exits with an error', async t
   await m.start(2)
   await m.world.advance(30_000)
   t.match(m.world.fatalities, [
-    { error: { message: /A quorum of 1 belongs to 1 masters, but ZooKeeper lists 2/ } },
+    { error: { message: /A quorum of 1 allows 1 masters, but ZooKeeper lists 2/ } },
   ])
   t.equal(await m.leader(), 1, 'who was there before goes on')
 })

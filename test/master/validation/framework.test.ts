@@ -64,7 +64,7 @@ t.test('invalid FrameworkInfo is rejected', async t => {
     ],
     [
       { labels: { labels: [{ key: 'k', value: 'x'.repeat(300_000) }] } },
-      'FrameworkInfo is described in 300049 bytes, and 256KB are the most',
+      'FrameworkInfo is 300049 bytes when encoded, and the limit is 256KB',
     ],
     [{ ...multi, roles: ['a', 'b', 'a'] }, "'FrameworkInfo.roles' contains duplicate items: { a }"],
     [

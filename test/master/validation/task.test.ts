@@ -59,7 +59,10 @@ t.test('a valid task reports the resources that it needs', async t => {
 })
 
 t.test('the size of a TaskInfo is limited', async t => {
-  t.match(error({ data: 'A'.repeat(6 << 20) }), /^TaskInfo is described in \d+ bytes, and 4MB are/)
+  t.match(
+    error({ data: 'A'.repeat(6 << 20) }),
+    /^TaskInfo is \d+ bytes when encoded, and the limit is 4MB/,
+  )
 })
 
 t.test('invalid tasks are rejected with the reason', async t => {

@@ -169,7 +169,7 @@ export class LogrotateLogger implements ContainerLogger {
         for (const { reject: failed } of this.#opening.values()) failed(error)
         this.#opening.clear()
         if (this.#isClosed) return
-        log.error({ why }, 'the log writer exited; restarting it')
+        log.error({ why }, 'the container log writer exited; restarting it')
         const livedMs = performance.now() - startedAtMs
         setTimeout(
           () => this.#isClosed || this.#start(),

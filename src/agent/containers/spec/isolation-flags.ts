@@ -139,7 +139,7 @@ export const isolationFlags = defineFlags({
   }),
   container_ports_isolated_range: flag.string({
     group,
-    help: 'Ports to check. Default: all, or those of --check_agent_port_range_only (network/ports).',
+    help: 'Range in which containers may listen only on ports allocated to them. Default: all ports. Excludes --check_agent_port_range_only (network/ports).',
     example: '[31000-32000]',
     validate: validatePorts,
   }),
