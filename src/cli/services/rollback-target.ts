@@ -34,8 +34,12 @@ export function whyFailed(
     started !== undefined && healthy !== false && ended - started >= MIN_RUN_SECONDS
   if (versionRuns.some(hasFailed) && !versionRuns.some(hasWorked))
     return `the instances of ${past.id} failed`
+  // The rollback of a deployment restores the earlier time of the last configuration change.
+  const changedAt = past.versionInfo?.lastConfigChangeAt ?? ''
+  if ((current?.versionInfo?.lastConfigChangeAt ?? changedAt) < changedAt)
+    return `the update of ${past.id} was rolled back`
   const [oldest] = current ? outdatedVersions(current) : []
-  const isUnfinished = oldest && oldest.version < (past.versionInfo?.lastConfigChangeAt ?? '')
+  const isUnfinished = oldest && oldest.version < changedAt
   return isUnfinished ? `the update of ${past.id} did not finish` : undefined
 }
 

@@ -47,6 +47,12 @@ t.test('a version is unfinished if instances of an older one still run', async t
   t.equal(why([], running(100)), undefined)
 })
 
+t.test('a version whose deployment was rolled back has failed, however long it ran', async t => {
+  const restored = web(200, { versionInfo: { lastConfigChangeAt: at(50) } })
+  t.equal(why([run('FAILED', 101, 180)], restored), 'the update of /web was rolled back')
+  t.equal(whyFailed(web(50), at(100), restored, []), undefined, 'the restored version')
+})
+
 t.test('the current version is not a target while it is failing', async t => {
   const status = { state: 'failing', upToDate: 0, outdated: 0, failures: 3, versions: [] }
   t.equal(why([run('FAILED', 301, 302)], web(100, { status })), 'the instances of /web failed')
