@@ -10,7 +10,7 @@ import {
   clusterTokens,
   type EarlierTokens,
   type ExecutorTokens,
-  webTokens,
+  jwtTokens,
 } from './executors/tokens.ts'
 import { type Isolation, parseIsolation } from './containers/spec/isolation.ts'
 import { containerizersOf } from './containers/spec/containerizer-names.ts'
@@ -114,7 +114,7 @@ function executorTokensFor(
   }
   return jwtKey === undefined
     ? undefined
-    : webTokens(jwtKey, authenticate_http_executors, earlierTokens)
+    : jwtTokens(jwtKey, authenticate_http_executors, earlierTokens)
 }
 
 /** The ports that an agent with these flags offers. */

@@ -5,7 +5,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto'
 import * as v from 'valibot'
 import { deriveToken, executorPrincipal } from '../../actors/trust/shared-secret.ts'
 
-export interface ExecutorName {
+export interface ExecutorIdentity {
   readonly frameworkId: string
   readonly executorId: string
   readonly containerId: string
@@ -14,18 +14,18 @@ export interface ExecutorName {
 export interface ExecutorTokens {
   /** Whether calls without a token are refused. */
   readonly areNeeded: boolean
-  make(executor: ExecutorName): string
+  make(executor: ExecutorIdentity): string
   /**
    * Finds out whose token this is. `unknown`: it was not issued here, or is no longer valid. `other`: it is another executor's. `nowMs`:
    * the time since the epoch.
    */
-  check(token: string, executor: ExecutorName, nowMs: number): 'valid' | 'unknown' | 'other'
+  check(token: string, executor: ExecutorIdentity, nowMs: number): 'valid' | 'unknown' | 'other'
 }
 
 /** The tokens that a principal got from earlier agents and that it still has. */
 export type EarlierTokens = (principal: string) => readonly string[]
 
-const principalOf = ({ frameworkId, executorId }: ExecutorName): string =>
+const principalOf = ({ frameworkId, executorId }: ExecutorIdentity): string =>
   executorPrincipal(frameworkId, executorId)
 
 /** Tokens that are made of the cluster's secret: with the same token an executor can connect as an actor. */
@@ -56,7 +56,7 @@ const Claims = v.object({
 })
 
 /** Mesos' tokens. `areNeeded`: the flag --authenticate_http_executors. */
-export function webTokens(
+export function jwtTokens(
   key: Uint8Array,
   areNeeded: boolean,
   earlier: EarlierTokens,

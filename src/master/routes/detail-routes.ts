@@ -9,7 +9,7 @@ import type { MasterContext } from '../state/context.ts'
 import { drains } from '../views/draining.ts'
 import { operationsOn } from '../views/operations.ts'
 import { findTask, type FoundTask, taskDetails } from '../views/task-details.ts'
-import { type AddRoute, reads } from './add-route.ts'
+import { type AddRoute, reads } from './route-helpers.ts'
 import { slicedResponse, rowsJson } from './sliced-response.ts'
 
 export type TasksRef = typeof AgentTasks extends Protocol<infer E> ? Ref<E> : never

@@ -11,7 +11,7 @@ import type { MasterContext } from '../state/context.ts'
 import { LiveLists } from '../views/live-lists.ts'
 import { overviewOf } from '../views/overview.ts'
 import type { Times } from '../views/state.ts'
-import { type AddRoute, reads } from './add-route.ts'
+import { type AddRoute, reads } from './route-helpers.ts'
 import { WorkQueue } from './work-queue.ts'
 
 /** All rows are forgotten after this time without a request. */

@@ -21,7 +21,7 @@ import {
 } from '../operator/maintenance.ts'
 import { killByOperator } from '../operator/kill.ts'
 import { teardown } from '../operator/teardown.ts'
-import { type AddRoute, BY_OPERATOR, responseTo } from './add-route.ts'
+import { type AddRoute, BY_OPERATOR, responseTo } from './route-helpers.ts'
 import { jsonBody } from './json-body.ts'
 
 /** These messages are read as the v1 API reads them: numbers may come as text, and `null` means absent. */

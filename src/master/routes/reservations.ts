@@ -10,7 +10,7 @@ import { syntaxError } from '../../messages/v1/json-syntax.ts'
 import type { MasterContext } from '../state/context.ts'
 import type { OperatorResult } from '../operator/result.ts'
 import { operate } from '../operator/reservations.ts'
-import { type AddRoute, responseTo } from './add-route.ts'
+import { type AddRoute, responseTo } from './route-helpers.ts'
 
 type CallType =
   | 'RESERVE_RESOURCES'

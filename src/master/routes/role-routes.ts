@@ -17,7 +17,7 @@ import { updateWeights } from '../operator/weights.ts'
 import { pendingReleases, heldOn, usersOf } from '../views/holdings.ts'
 import { quotasOf } from '../views/quota.ts'
 import { weightsOf } from '../views/roles.ts'
-import { type AddRoute, BY_OPERATOR, reads, responseTo } from './add-route.ts'
+import { type AddRoute, BY_OPERATOR, reads, responseTo } from './route-helpers.ts'
 import { readJson } from './json-body.ts'
 import { slicedResponse, rowsJson } from './sliced-response.ts'
 

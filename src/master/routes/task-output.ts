@@ -7,7 +7,7 @@ import type { MasterContext } from '../state/context.ts'
 import { runKey } from '../history/terminated-tasks.ts'
 import type { OutputStore } from '../history/output-store.ts'
 import { findTask } from '../views/task-details.ts'
-import { type AddRoute, reads } from './add-route.ts'
+import { type AddRoute, reads } from './route-helpers.ts'
 
 export function taskOutputRoute(m: MasterContext, add: AddRoute, store: OutputStore): void {
   add(

@@ -14,7 +14,7 @@ import type { AgentTerminals, TerminalEnd, TerminalSize } from '../../messages/t
 import type { MasterContext } from '../state/context.ts'
 import { containerOf } from '../history/terminated-tasks.ts'
 import { findTask } from '../views/task-details.ts'
-import type { AddRoute } from './add-route.ts'
+import type { AddRoute } from './route-helpers.ts'
 
 export type TerminalsRef = typeof AgentTerminals extends Protocol<infer E> ? Ref<E> : never
 

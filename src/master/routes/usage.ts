@@ -10,7 +10,7 @@ import type { AgentUsage, TaskUsage } from '../../messages/usage.ts'
 import type { MasterContext } from '../state/context.ts'
 import type { AgentRecord } from '../state/records.ts'
 import { findTask } from '../views/task-details.ts'
-import { type AddRoute, reads } from './add-route.ts'
+import { type AddRoute, reads } from './route-helpers.ts'
 import { WorkQueue } from './work-queue.ts'
 
 export type UsageRef = typeof AgentUsage extends Protocol<infer E> ? Ref<E> : never

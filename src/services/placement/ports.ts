@@ -81,9 +81,9 @@ export function choosePorts(
   }
   let next = needed === 0 || others === own ? 0 : random.integer(count)
   return requested.map(port => {
-    const host = port.host === 0 ? member(others, next++ % count) : port.host
-    const inside = port.container || (host ?? 0)
-    return { ...port, host, inside, number: host ?? inside }
+    const host = port.host === 0 ? nthPort(others, next++ % count) : port.host
+    const listenPort = port.container || (host ?? 0)
+    return { ...port, host, inside: listenPort, number: host ?? listenPort }
   })
 }
 
@@ -105,7 +105,7 @@ export function portsIn(resources: Resources, ports: readonly Port[]): Resources
 const rangesOf = (ports: readonly (number | undefined)[]): Ranges =>
   normalise(ports.flatMap(port => (port === undefined ? [] : [{ begin: port, end: port }])))
 
-function member(ranges: Ranges, index: number): number {
+function nthPort(ranges: Ranges, index: number): number {
   let left = index
   for (const { begin, end } of ranges) {
     if (left <= end - begin) return begin + left

@@ -3,7 +3,7 @@
 
 import t from 'tap'
 import { executorApiErrors, validateSocketPath } from '../../../src/agent/executors/flags.ts'
-import { clusterTokens, webTokens } from '../../../src/agent/executors/tokens.ts'
+import { clusterTokens, jwtTokens } from '../../../src/agent/executors/tokens.ts'
 import { exitedWith } from '../../../src/agent/machine/processes/wait-status.ts'
 import { deferred } from '../../../src/base/deferred.ts'
 import { HttpExecutor, uuid } from '../http-executor.ts'
@@ -194,7 +194,7 @@ const KEY = Buffer.from('the key of a file\n')
 
 for (const [kind, executorTokens] of [
   ['the secret of the cluster', clusterTokens(SECRETS, () => [])],
-  ['a key', webTokens(KEY, true, () => [])],
+  ['a key', jwtTokens(KEY, true, () => [])],
 ] as const) {
   t.test(`an executor authenticates with a token derived from ${kind}`, async t => {
     const s = await play(['a'], { options: { executorTokens } })
@@ -211,7 +211,7 @@ for (const [kind, executorTokens] of [
     t.equal(await subscribe(token), 200)
     const now = s.world.clock.wall()
     t.equal(clusterTokens(['3'.repeat(32)], () => [token]).check(token, name, now), 'valid')
-    t.equal(webTokens(Buffer.from('new'), true, () => [token]).check(token, name, now), 'valid')
+    t.equal(jwtTokens(Buffer.from('new'), true, () => [token]).check(token, name, now), 'valid')
   })
 }
 
@@ -260,7 +260,7 @@ t.test('only programs of frameworks get a token, and the socket only if they see
     program: () => ({}),
     options: {
       domainSocket: '/run/agent.sock',
-      executorTokens: webTokens(Buffer.from('key'), true, () => []),
+      executorTokens: jwtTokens(Buffer.from('key'), true, () => []),
       isolation: new Set(['docker/runtime', 'filesystem/linux'] as const),
     },
   })
@@ -290,7 +290,7 @@ t.test('only programs of frameworks get a token, and the socket only if they see
 })
 
 t.test('the token of a key is a JSON Web Token with the claims of Mesos', async t => {
-  const tokens = webTokens(KEY, false, () => [])
+  const tokens = jwtTokens(KEY, false, () => [])
   const name = { frameworkId: 'F', executorId: 'E', containerId: 'C' }
   // Made by openssl: printf '%s' HEAD.CLAIMS | openssl dgst -sha256 -hmac "$(cat key)" -binary | basenc --base64url
   const made = tokens.make(name)
@@ -318,7 +318,7 @@ t.test('closing the old connection does not affect a resubscribed executor', asy
 })
 
 t.test('an executor without a valid token gets an authentication challenge', async t => {
-  const executorTokens = webTokens(KEY, true, () => [])
+  const executorTokens = jwtTokens(KEY, true, () => [])
   const s = await play(['a'], { options: { executorTokens } })
   const challenge = async (headers: object) => {
     const { status, headers: said } = await s.executor.subscribe({}, headers)

@@ -3,7 +3,7 @@
 import { createHmac } from 'node:crypto'
 import t from 'tap'
 import { deriveToken, executorPrincipal } from '../../../src/actors/trust/shared-secret.ts'
-import { clusterTokens, webTokens } from '../../../src/agent/executors/tokens.ts'
+import { clusterTokens, jwtTokens } from '../../../src/agent/executors/tokens.ts'
 import { Checkpoints } from '../../../src/agent/checkpoint/checkpoints.ts'
 import { toLine } from '../../../src/agent/checkpoint/lines.ts'
 import { recoverTokens } from '../../../src/agent/checkpoint/tokens.ts'
@@ -78,7 +78,7 @@ t.test('an agent with nothing to recover', async t => {
 })
 
 t.test('a JWT is valid for one run of one executor', async t => {
-  const tokens = webTokens(Buffer.from(FIRST), true, () => [])
+  const tokens = jwtTokens(Buffer.from(FIRST), true, () => [])
   const executor = { frameworkId: 'F', executorId: 'E', containerId: 'C' }
   const token = tokens.make(executor)
   const check = (given: string, more = {}) => tokens.check(given, { ...executor, ...more }, 0)
@@ -91,15 +91,15 @@ t.test('a JWT is valid for one run of one executor', async t => {
   t.equal(check(`${head}.${claims}.${signature}`), 'unknown', 'nobody can change it')
   t.equal(check(`${token}.`), 'unknown')
   t.equal(check(''), 'unknown')
-  const stranger = webTokens(Buffer.from(SECOND), true, () => [])
+  const stranger = jwtTokens(Buffer.from(SECOND), true, () => [])
   t.equal(check(stranger.make(executor)), 'unknown')
-  t.equal(webTokens(Buffer.from(SECOND), true, () => [token]).check(token, executor, 0), 'valid')
+  t.equal(jwtTokens(Buffer.from(SECOND), true, () => [token]).check(token, executor, 0), 'valid')
   t.match(JSON.parse(Buffer.from(head!, 'base64url').toString()), { alg: 'HS256', typ: 'JWT' })
 })
 
 t.test('JWTs that others signed with the key', async t => {
   const key = Buffer.from(FIRST)
-  const tokens = webTokens(key, true, () => [])
+  const tokens = jwtTokens(key, true, () => [])
   const executor = { frameworkId: 'F', executorId: 'E', containerId: 'C' }
   const made = (head: object, claims: object): string => {
     const signed = [head, claims]

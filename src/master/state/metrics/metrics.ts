@@ -1,15 +1,15 @@
 // The master's metrics, with the names from Mesos' monitoring guide. gauges.ts computes what is not counted.
 
-import type { Context } from '../../actors/actor.ts'
-import type { Counter, Timing } from '../../actors/metrics.ts'
-import type { Call } from '../../messages/scheduler-api.ts'
-import type { TaskState, TaskStatus } from '../../messages/status.ts'
+import type { Context } from '../../../actors/actor.ts'
+import type { Counter, Timing } from '../../../actors/metrics.ts'
+import type { Call } from '../../../messages/scheduler-api.ts'
+import type { TaskState, TaskStatus } from '../../../messages/status.ts'
 import { type CounterName, COUNTERS } from './counters.ts'
 import { frameworkMetrics } from './framework-metrics.ts'
 import { gauges, type GaugeSources } from './gauges.ts'
 import { OperationMetrics } from './operation-metrics.ts'
 import { quotaMetrics } from './quota-metrics.ts'
-import type { FrameworkRecord } from '../state/records.ts'
+import type { FrameworkRecord } from '../records.ts'
 
 /** Mesos has no counters for calls that are missing here, except SUBSCRIBE and ACCEPT: see `counterOf`. */
 const COUNTER_OF_CALL: { readonly [T in Call['type']]?: CounterName } = {

@@ -1,8 +1,8 @@
 // Metrics of operations on reservations and volumes: `master/operations/…`, as in Mesos.
 
-import type { NamedGauge } from '../../actors/metrics.ts'
-import { isFinal, type Operation, type OperationState } from '../../messages/operation.ts'
-import type { MasterState } from '../state/state.ts'
+import type { NamedGauge } from '../../../actors/metrics.ts'
+import { isFinal, type Operation, type OperationState } from '../../../messages/operation.ts'
+import type { MasterState } from '../state.ts'
 
 const NAMES = {
   OPERATION_PENDING: 'pending',

@@ -1,7 +1,7 @@
 import t from 'tap'
-import { bodyText } from '../../../src/actors/http.ts'
-import { parseResources } from '../../../src/resources/parse.ts'
-import { Cluster, executor, MULTI_ROLE, PARTITION_AWARE, task } from '../cluster.ts'
+import { bodyText } from '../../../../src/actors/http.ts'
+import { parseResources } from '../../../../src/resources/parse.ts'
+import { Cluster, executor, MULTI_ROLE, PARTITION_AWARE, task } from '../../cluster.ts'
 
 t.test('counters and gauges follow the activity of the master', async t => {
   const c = await Cluster.start()

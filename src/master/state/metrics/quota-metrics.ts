@@ -1,11 +1,11 @@
 // The metrics of roles with a quota: `allocator/mesos/quota/roles/<role>/resources/<resource>/…`, as in Mesos.
 
-import type { NamedGauge } from '../../actors/metrics.ts'
-import { fromMilli } from '../../resources/milli.ts'
-import { isWithinRole } from '../../resources/roles.ts'
-import type { Allocator } from '../allocator/allocator.ts'
-import type { Registry } from '../registry/registry.ts'
-import type { MasterState } from '../state/state.ts'
+import type { NamedGauge } from '../../../actors/metrics.ts'
+import { fromMilli } from '../../../resources/milli.ts'
+import { isWithinRole } from '../../../resources/roles.ts'
+import type { Allocator } from '../../allocator/allocator.ts'
+import type { Registry } from '../../registry/registry.ts'
+import type { MasterState } from '../state.ts'
 
 interface QuotaSources {
   readonly state: Pick<MasterState, 'offers'>

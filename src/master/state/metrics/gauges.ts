@@ -1,12 +1,12 @@
 // The master's gauges, each with what it means. They are computed from the state when somebody reads them.
 
-import type { Context } from '../../actors/actor.ts'
-import type { About } from '../../actors/prometheus.ts'
-import type { TaskState } from '../../messages/status.ts'
-import { Resources } from '../../resources/resources.ts'
-import type { Allocator } from '../allocator/allocator.ts'
-import type { Registry } from '../registry/registry.ts'
-import type { MasterState } from '../state/state.ts'
+import type { Context } from '../../../actors/actor.ts'
+import type { About } from '../../../actors/prometheus.ts'
+import type { TaskState } from '../../../messages/status.ts'
+import { Resources } from '../../../resources/resources.ts'
+import type { Allocator } from '../../allocator/allocator.ts'
+import type { Registry } from '../../registry/registry.ts'
+import type { MasterState } from '../state.ts'
 
 export interface GaugeSources {
   readonly context: Context

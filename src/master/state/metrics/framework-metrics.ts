@@ -1,9 +1,9 @@
 // The metrics of each framework: `master/frameworks/<name>/<id>/…`, as in Mesos.
 
-import type { NamedGauge } from '../../actors/metrics.ts'
-import { isTerminal, TASK_STATES } from '../../messages/status.ts'
-import type { FrameworkRecord } from '../state/records.ts'
-import { Tally } from '../state/framework-counts.ts'
+import type { NamedGauge } from '../../../actors/metrics.ts'
+import { isTerminal, TASK_STATES } from '../../../messages/status.ts'
+import type { FrameworkRecord } from '../records.ts'
+import { Tally } from '../framework-counts.ts'
 
 /** The counts of one framework: the name of the metric, the label that tells its parts apart, and what the metric means. */
 const COUNTED = [
