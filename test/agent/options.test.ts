@@ -114,8 +114,8 @@ t.test('rejects invalid flags', async t => {
   t.match(errors(), /--master' is required; write for example '--master=127.0.0.1:5050'/)
   const master = '--master=a:1'
   t.match(errors('--master=zk://a:2181/'), /needs the path of a node/)
-  t.match(errors('--master=a b'), /'a b' is not the address of a master/)
-  t.match(errors('--master=a:99999'), /is not the address/)
+  t.match(errors('--master=a b'), /'a b' is not a master address/)
+  t.match(errors('--master=a:99999'), /is not a master address/)
   t.match(errors(master, '--resources=cpus:x'), /'cpus:x': 'x' is not a number/)
   t.match(errors(master, '--resources=cpus:-1'), /negative/)
   t.match(errors(master, '--attributes=rack'), /missing ':'/)

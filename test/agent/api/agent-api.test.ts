@@ -238,7 +238,7 @@ t.test('the number of containers nested in one container is limited', async t =>
   for (let i = 0; i < MAX_NESTED_PER_CONTAINER; i++) {
     t.equal((await post(s, session(id(`s${i}`)))).status, 200)
   }
-  t.match((await post(s, session(id('more')))).text, /too many such programs already: 64/)
+  t.match((await post(s, session(id('more')))).text, /Too many nested containers and sessions: 64/)
 })
 
 t.test('reports launches that fail', async t => {
@@ -252,7 +252,7 @@ t.test('reports launches that fail', async t => {
       /Parent container other does not exist/,
     ],
     [session({ value: 'x', parent: { value: 'y', parent } }), 400, /does not exist/],
-    [session(id('x'), { command: {} }), 400, /nothing to run/],
+    [session(id('x'), { command: {} }), 400, /its command is empty/],
     [session(id('x'), { command: { value: 'a', user: 'root' } }), 400, /command.user/],
     [session(id('x'), { container: { type: 'MESOS', volumes: [] } }), 400, /container.volumes/],
     [

@@ -32,8 +32,8 @@ t.test('commands that cannot be run in a container are refused', async t => {
   })
   const secret = { type: 'SECRET', secret: { type: 'VALUE', value: { data: '' } } }
   const cases: [object, string][] = [
-    [{}, 'there is nothing to run'],
-    [{ value: '' }, 'there is nothing to run'],
+    [{}, 'its command is empty'],
+    [{ value: '' }, 'its command is empty'],
     [{ value: 'a\0' }, 'its command contains a NUL character'],
     [{ value: 'a', arguments: ['a', '\0'] }, 'its command contains a NUL character'],
     [
@@ -42,7 +42,7 @@ t.test('commands that cannot be run in a container are refused', async t => {
     ],
     [{ value: 'a', uris: [{ value: 'x' }] }, "'command.uris' is not supported"],
     [variable('S', secret), "the variable 'S' is a secret; only tasks support secrets"],
-    [variable(''), "'' is no name of a variable"],
+    [variable(''), "'' is not a valid variable name"],
     [variable('a=b'), "'a=b' is not a valid variable name"],
     [variable('a\0'), "'a\0' is not a valid variable name"],
     [variable('A', { value: '\0' }), "the variable 'A' contains a NUL character"],
@@ -264,7 +264,7 @@ t.test('a failed call affects nothing else', async t => {
     500,
     "Internal server error; see the agent's log.\n",
   ])
-  t.ok(s.log.messages('error').includes('a call failed'))
+  t.ok(s.log.messages('error').includes('API call failed'))
   t.equal((await s.get('/health')).status, 200)
   Object.assign(s.processes, { join: undefined })
   t.strictSame(answered(await post(s, session(id('x')))), [

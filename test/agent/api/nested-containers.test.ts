@@ -141,7 +141,10 @@ t.test('requests that the agent does not support are refused', async t => {
     [{ ...cpus, limits: { mem: { value: 9 } } }, /needs the isolator 'cgroups\/mem'/],
     [{ limits: { mem: { value: 9 } } }, /limits' requires 'resources'/],
     [{ resources: [scalar('mem', -5)] }, /'resources': Resource .* is invalid/],
-    [{ resources: [scalar('gpus', 1)] }, /of gpus it has what its parent has/],
+    [
+      { resources: [scalar('gpus', 1)] },
+      /gpus cannot be set; a nested container shares its parent's/,
+    ],
     [
       { container: { ...MESOS, hostname: 'x' } },
       /container\.network_infos' and 'hostname' are not supported: a nested container uses its parent's network/,
@@ -150,7 +153,7 @@ t.test('requests that the agent does not support are refused', async t => {
       { container: { type: 'DOCKER', docker: { image: 'x' } } },
       /container\.type' must be MESOS for a nested container/,
     ],
-    [{ command: {} }, /there is nothing to run/],
+    [{ command: {} }, /its command is empty/],
     [
       { resources: [{ ...scalar('disk', 5), disk: {} }] },
       /resources': only tasks can have persistent volumes and disks/,
@@ -320,7 +323,7 @@ for (const [name, skipped, start] of PLACES) {
     // The launch came too late, or the container was ended with its host.
     await late.then(({ exited }) => exited).catch(() => {})
     t.equal(processes.usage('host..two'), undefined)
-    await t.rejects(processes.launch(inner), { message: /that it is to be in does not run/ })
+    await t.rejects(processes.launch(inner), { message: /The parent container is not running/ })
     if (name === 'posix') await processes.close()
   })
 }

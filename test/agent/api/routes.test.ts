@@ -37,6 +37,9 @@ t.test('/state waits up to 500 ms for pending operations', async t => {
 t.test('an internal error returns 500 and is logged', async t => {
   const { ask, log } = routes({})
   const request = { method: 'POST', headers: JSON_TYPE, body: bytes('{"type":"GET_TASKS"}') }
-  t.match(await ask('/api/v1', request), { status: 500, body: /Internal server error/ })
-  t.strictSame(log.messages('error'), ['a call failed'])
+  t.match(await ask('/api/v1', request), {
+    status: 500,
+    body: /Internal server error; see the agent's log/,
+  })
+  t.strictSame(log.messages('error'), ['API call failed'])
 })

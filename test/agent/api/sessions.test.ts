@@ -126,7 +126,7 @@ for (const [name, skipped, make] of PLACES) {
     await until(() => living('sleep 31338').length === 0, 'it has ended with its container')
     await t.rejects(
       processes.join({ containerId: its.containerId, name: 'four', argv: ['true'], env: ENV }),
-      { message: 'The container does not run, or cannot be entered.' },
+      { message: 'The container is not running, or cannot be entered.' },
     )
   })
 

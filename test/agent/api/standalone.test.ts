@@ -167,9 +167,9 @@ t.test('rejects unsupported launch requests', async t => {
     [{ ...mem, limits: { mem: { value: 128 } } }, /needs the isolator 'cgroups\/mem'/],
     [{ ...mem, limits: { mem: { value: 9 } } }, /must be greater than or equal/],
     [{ limits: { mem: { value: 9 } } }, /a memory request must also be specified/],
-    [{ resources: [scalar('gpus', 1)] }, /nothing here gives a container gpus/],
+    [{ resources: [scalar('gpus', 1)] }, /gpus is not supported for standalone containers/],
     [{ resources: [scalar('mem', -5)] }, /Resource .* is invalid/],
-    [{ command: {} }, /there is nothing to run/],
+    [{ command: {} }, /its command is empty/],
     [
       { resources: [{ ...scalar('disk', 5), disk: {} }] },
       /resources': only tasks can have persistent volumes and disks/,

@@ -104,7 +104,7 @@ t.test('only authorized callers can open a terminal', async t => {
   const stranger = new Stranger()
   s.agent.spawn(stranger)
   const asked = stranger.terminals().ask('open', { container_id: parent, size, by: 'me' })
-  t.match(await done(asked), { refusal: /Only the master/ })
+  t.match(await done(asked), { refusal: /Only the agent's master/ })
 })
 
 t.test('exit statuses which mean that a container has no shell', async t => {
@@ -181,7 +181,9 @@ t.test('invalid terminal sizes are ignored, and a failed resize is not fatal', a
   t.strictSame([await write(0), await write(7)], [{}, {}])
   t.strictSame(joins.sizes, [{ rows: 7, columns: 5 }])
   t.strictSame(joins.typed, [])
-  t.match(await open({ size: { rows: 0, columns: 0 } }), { refusal: /^A terminal has 1 to 65535/ })
+  t.match(await open({ size: { rows: 0, columns: 0 } }), {
+    refusal: /^A terminal must have 1 to 65535/,
+  })
   Object.assign(s.processes, { join: () => Promise.reject(new Error('a bug')) })
   t.strictSame(await open(), { refusal: "Failed to open the terminal; see the agent's log." })
   t.ok(s.log.messages('error').includes('failed to open terminal'))

@@ -65,11 +65,17 @@ t.test('lines round-trip, and a corrupt line is reported', t => {
   t.same(fromLines(text), { values: [{ a: 'ü' }, ['Infinity'], 7], bytes, isTorn: false })
   t.match(fromLines(`${text}0123`), { values: { length: 3 }, bytes, isTorn: true })
   t.same(fromLines(''), { values: [], bytes: 0, isTorn: false })
-  t.throws(() => fromLines(`${text}x${text}`), { message: /^line 4 is no checksum and JSON$/ })
-  t.throws(() => fromLines(text.replace(' 7', ' 8')), { message: /^line 3 does not have the/ })
+  t.throws(() => fromLines(`${text}x${text}`), {
+    message: /^line 4 is not a checksum followed by JSON$/,
+  })
+  t.throws(() => fromLines(text.replace(' 7', ' 8')), {
+    message: /^line 3 has a checksum mismatch$/,
+  })
   t.same(fromOneLine(toLine('x')), 'x')
-  t.throws(() => fromOneLine(text), { message: /^it has 3 whole lines, not one$/ })
-  t.throws(() => fromOneLine(`${toLine('x')}0`), { message: /^it has 1 whole lines/ })
+  t.throws(() => fromOneLine(text), { message: /^expected one complete line, found 3$/ })
+  t.throws(() => fromOneLine(`${toLine('x')}0`), {
+    message: /^expected one complete line, found 1/,
+  })
   // The checksum of this one begins with a zero.
   const short = Array.from({ length: 99 }, (_, i) => toLine(i)).find(line => line.startsWith('0'))!
   t.type(fromOneLine(short), 'number')

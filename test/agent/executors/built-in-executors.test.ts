@@ -284,8 +284,8 @@ t.test('a kill during the launch abandons it, and has no shutdown delay', async 
   await b.world.advance(10_000)
   t.strictSame(b.done, ['abandon C', 'SIGTERM 7 at 500', 'SIGKILL 7 at 2000'])
   t.strictSame(b.probes.asked, [])
-  const forGood = b.log.messages('info').filter(text => text.includes('for good'))
-  t.equal(forGood.length, 1)
+  const sigkills = b.log.messages('info').filter(text => text.includes('sending SIGKILL'))
+  t.equal(sigkills.length, 1)
 })
 
 t.test('a terminating executor kills its command, even one that starts later', async t => {

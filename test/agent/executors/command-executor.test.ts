@@ -258,7 +258,7 @@ t.test('unsupported tasks are rejected with a reason', async t => {
     image: [...failed, /does not support container images without the isolator 'docker\/runtime'$/],
     volume: [...failed, /does not support volumes without a source$/],
     limits: ['TASK_DROPPED', 'REASON_TASK_INVALID', /needs the isolator/],
-    secret: [...failed, /'S' is a reference to a secret/],
+    secret: [...failed, /'S' refers to a secret/],
     empty: [...invalid, /nothing to run/],
     '../../x': [...invalid, /^The task id '..\/..\/x' contains a slash$/],
     old: ['TASK_LOST', 'REASON_TASK_INVALID', /needs the isolator/],

@@ -88,7 +88,7 @@ t.test('an agent without an id runs nothing, and answers no ping', async t => {
   s.master.say.tell('ping', { connected: false })
   await s.world.advance(100)
   t.strictSame([s.processes.launched, s.master.pongs, s.master.registrations.length], [[], 0, 1])
-  t.ok(s.log.messages('info').includes('ignored: the agent is not registered'))
+  t.ok(s.log.messages('info').includes('ignoring message: the agent is not registered'))
 })
 
 t.test("reregistration needs a response from the master with the agent's id", async t => {
@@ -138,7 +138,7 @@ t.test('a terminating agent ignores responses and tasks, and keeps its first rea
   s.master.say.tell('ping', { connected: false, registration: 'R9' })
   s.master.run(AWARE, command('b', 'work'))
   t.notOk(await isRegistered(s))
-  t.ok(s.log.messages('info').includes('ignored: the agent ends'))
+  t.ok(s.log.messages('info').includes('ignoring message: the agent is shutting down'))
   await s.world.advance(6_000)
   t.strictSame([s.shutdowns, s.master.reregistrations, s.master.of('b')], [['first'], [], []])
 })
@@ -156,7 +156,7 @@ t.test('the agent warns after five seconds without a response from a reachable m
   await s.world.advance(10_000)
   s.master.mode = 'silent'
   s.master.say.tell('ping', { connected: false })
-  const complaints = () => s.log.records.filter(({ message }) => message.includes('still trying'))
+  const complaints = () => s.log.records.filter(({ message }) => message.endsWith('; retrying'))
   await s.world.advance(4_900)
   t.strictSame(complaints(), [])
   await s.world.until(() => complaints().length > 0, 'the agent complains')

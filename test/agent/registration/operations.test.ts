@@ -274,7 +274,7 @@ t.test('tasks cannot use more than a reservation holds', async t => {
   await s.reaches('t2', 'TASK_DROPPED')
   t.match(s.master.last('t2'), {
     reason: 'REASON_RESOURCES_UNKNOWN',
-    message: /Too little is left of the reservation disk.*:70: other tasks use it/,
+    message: /The reservation disk.*:70 is insufficient: other tasks use it/,
   })
   await s.reaches('t1', 'TASK_RUNNING')
   await s.reaches('t3', 'TASK_RUNNING')
@@ -311,7 +311,7 @@ t.test('a failed operation changes nothing, and the master gets the actual resou
   s.checkpoints.failure = undefined
   await failed(DESTROY, /does not contain/)
   const odd: OfferOperation = { type: 'CREATE', create: { volumes: [volume('../../etc', 100)] } }
-  await failed(odd, /cannot keep the volume: its id '..\/..\/etc' contains a slash/)
+  await failed(odd, /Invalid volume: its id '..\/..\/etc' contains a slash/)
   apply(s, CREATE)
   await s.world.advance(100)
   t.equal(statesOf(s).at(-1), 'OPERATION_FINISHED')
@@ -349,8 +349,11 @@ t.test('an agent with fewer resources than are reserved explains the fix', async
   const resources = parseResources('cpus:4;mem:4096;disk:50;ports:[31000-32000]').list()
   const error = (await s.restartAgent({ resources }).catch(each => each)) as UserError
   s.crashAgent()
-  t.match(error.message, /no room for disk\(reservations: \[\(DYNAMIC,conf,p\)\]\):100 in /)
-  t.match(error.hint, /--resources .* remove \/work\/meta\/resources\/resources\.info; the data/)
+  t.match(error.message, /disk\(reservations: \[\(DYNAMIC,conf,p\)\]\):100 does not fit into /)
+  t.match(
+    error.hint,
+    /--resources, .* remove \/work\/meta\/resources\/resources\.info; the volumes' data stays/,
+  )
   await s.restartAgent({ resources, detected: ['cpus', 'mem', 'disk'] })
   await s.world.advance(1_000)
   t.strictSame(disks(s.master.reregistrations.at(-1)!.agent.resources), [[100, 'conf', '']])

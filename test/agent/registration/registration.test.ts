@@ -17,9 +17,9 @@ const AGENT_PID = `slave(1)@${AGENT}` as Pid
 t.test('registration starts immediately and is retried with backoff', async t => {
   const s = await scene({ master: false })
   await s.world.advance(20_000)
-  const complaints = (): string[] => s.log.messages('warn').filter(m => m.includes('still trying'))
-  t.strictSame(complaints(), [`master ${MASTER} does not answer; retrying`])
-  t.match(s.log.records.find(r => r.message.includes('still trying'))!.fields, {
+  const complaints = (): string[] => s.log.messages('warn').filter(m => m.endsWith('; retrying'))
+  t.strictSame(complaints(), [`master ${MASTER} does not respond; retrying`])
+  t.match(s.log.records.find(r => r.message.endsWith('; retrying'))!.fields, {
     attempts: 1,
     error: 'no connection',
   })

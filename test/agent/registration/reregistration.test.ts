@@ -137,7 +137,7 @@ t.test('the agent follows a new leader', async t => {
   await s.world.advance(1_000)
   const why = 'disconnected from the master; registering again'
   t.match(s.log.records.find(({ message }) => message === why)?.fields, {
-    why: 'the agent follows a new leader',
+    why: 'the leading master has changed',
   })
   first.kill(AWARE, 't1')
   first.say.tell('shutdown', { message: 'die' })
@@ -221,7 +221,7 @@ t.test('an agent that finds masters but no leader says so', async t => {
   s.world.start(MASTER).spawn(detector, DETECTOR_ID)
   await s.world.advance(60_000)
   const complaints = s.log.messages('warn').filter(text => text.endsWith('; retrying'))
-  t.match(complaints.at(-1), /^no leading master is found: /)
+  t.match(complaints.at(-1), /^no leading master found: /)
 })
 
 class Asker extends Actor {

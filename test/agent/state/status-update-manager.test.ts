@@ -192,7 +192,7 @@ t.test('an oversized status is trimmed so that its state still arrives', async t
   const labels = { labels: [{ key: 'k', value: 'x'.repeat(70_000) }] }
   const fits = { ...status, data: data(1 << 20) }
   t.ok(withinSize(fits) === fits)
-  const note = (what: string, most: string) => `(${what} left out: more than ${most})`
+  const note = (what: string, most: string) => `(${what} omitted: larger than ${most})`
   t.strictSame(withinSize({ ...status, data: data((1 << 20) + 1) }), {
     ...status,
     message: `because ${note('its data', '1MB')}`,
@@ -200,11 +200,11 @@ t.test('an oversized status is trimmed so that its state still arrives', async t
   t.strictSame(withinSize({ ...status, data: data(10), labels }), {
     ...status,
     data: data(10),
-    message: `because ${note('what else it says', '64KB')}`,
+    message: `because ${note('other fields', '64KB')}`,
   })
   t.strictSame(withinSize({ ...status, message: 'm'.repeat(70_000), data: data(2 << 20) }), {
     ...status,
-    message: `${'m'.repeat(4_096)}… ${note('its data and what else it says', '1MB')}`,
+    message: `${'m'.repeat(4_096)}… ${note('data and other fields', '1MB')}`,
   })
 })
 

@@ -208,8 +208,7 @@ t.test('an agent has to have room for its stored reservations', t => {
   ])
   t.throws(() => room('cpus:2', [], reserved('cpus', 3)), {
     code: 'conflict',
-    message:
-      /^More is reserved on this agent than it has: there is no room for cpus.*:3 in cpus:2\.$/,
+    message: /^The agent's reservations exceed its resources: cpus.*:3 does not fit into cpus:2\.$/,
   })
   t.end()
 })
@@ -227,7 +226,7 @@ t.test(
     await t.rejects(recoverStored(disk, '/w'), {
       code: 'data_damaged',
       message:
-        /^What is reserved on this agent cannot be read: \/w\/meta\/resources\/resources\.info: /,
+        /^Cannot read the agent's reservations and volumes: \/w\/meta\/resources\/resources\.info: /,
     })
   },
 )

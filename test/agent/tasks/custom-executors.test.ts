@@ -455,7 +455,7 @@ t.test('a framework that is gone leaves nothing', async t => {
     s.master.say.tell('shutdown_framework', { framework_id: { value: 'F1' } })
     await s.world.advance(500)
   }
-  t.equal(s.log.messages('info').filter(m => m.startsWith('the framework is gone')).length, 1)
+  t.equal(s.log.messages('info').filter(m => m.startsWith('framework removed')).length, 1)
   t.equal(executor.seen.at(-1), 'SHUTDOWN')
   t.equal(s.processes.alive, 1, 'the command has ended')
   s.master.run(AWARE, command('d', 'true'))

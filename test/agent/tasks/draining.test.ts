@@ -43,8 +43,10 @@ t.test('a drain kills all tasks with a reason, and blocks launches until reactiv
   s.master.kill(AWARE, 'c')
   await s.reaches('c', 'TASK_KILLED')
   t.equal(s.master.last('c')?.reason, undefined)
-  const said = s.log.messages('info').filter(text => /^(told to drain|back in service)$/.test(text))
-  t.same(said, ['told to drain', 'draining cancelled'])
+  const said = s.log
+    .messages('info')
+    .filter(text => /^(draining started|draining cancelled)$/.test(text))
+  t.same(said, ['draining started', 'draining cancelled'])
 })
 
 t.test(
@@ -146,7 +148,7 @@ t.test('the latest configuration of a drain counts', async t => {
     await s.world.advance(100)
     t.strictSame(await config(), change)
   }
-  const told = () => s.log.messages('info').filter(text => text === 'told to drain').length
+  const told = () => s.log.messages('info').filter(text => text === 'draining started').length
   const before = told()
   drain(s, { mark_gone: false })
   await s.world.advance(100)

@@ -207,12 +207,12 @@ t.test('nothing is sent before it is on disk, and a full disk loses nothing', as
   processOf(s, 'a').end(exitedWith(3))
   await s.world.advance(60_000)
   t.equal(s.master.last('a')?.state, 'TASK_RUNNING')
-  t.ok(s.log.messages('error').some(text => text.includes('cannot be written down')))
+  t.ok(s.log.messages('error').some(text => text.includes('failed to checkpoint status update')))
   s.master.run(KEEPS, command('b', 'forever'))
   await s.reaches('b', 'TASK_FAILED')
   t.match(s.master.last('b'), {
     reason: 'REASON_CONTAINER_LAUNCH_FAILED',
-    message: /could not be written down: no space left on device/,
+    message: /failed to checkpoint the task: no space left on device/,
   })
   t.notOk(processOf(s, 'b'))
   s.checkpoints.failure = undefined
@@ -289,9 +289,9 @@ t.test('an agent that cannot read its identity does not guess it', async t => {
   const path = [...s.checkpoints.files.keys()].find(file => file.endsWith('/slave.info'))!
   const whole = s.checkpoints.files.get(path)!
   for (const [text, why] of [
-    [undefined, /there is no such file/],
-    [toLine({ id: { value: 'S7' }, hostname: 'x' }), /it is that of agent S7/],
-    [whole.slice(0, -5), /whole lines/],
+    [undefined, /: no such file/],
+    [toLine({ id: { value: 'S7' }, hostname: 'x' }), /it belongs to agent S7/],
+    [whole.slice(0, -5), /expected one complete line/],
   ] as const) {
     if (text === undefined) s.checkpoints.files.delete(path)
     else s.checkpoints.files.set(path, text)
@@ -337,7 +337,7 @@ t.test('a corrupt checkpoint is reported; without --strict the rest is recovered
   s.checkpoints.files.set(path, s.checkpoints.files.get(path)!.replace('forever', 'forgery'))
   await t.rejects(s.restartAgent(), {
     code: 'data_damaged',
-    message: new RegExp(`${path}: line 1 does not have the checksum`),
+    message: new RegExp(`${path}: line 1 has a checksum mismatch`),
     hint: /--strict=false/,
   })
   t.ok(processOf(s, 'a').isAlive, 'nothing was changed')
@@ -408,7 +408,7 @@ t.test('detected resources follow the host, unless tasks use more', async t => {
   await s.restartAgent({ resources: machineOf('cpus:8;mem:16;disk:9000'), detected })
   await s.world.until(() => s.master.reregistrations.length > 0, 'it is back')
   t.match(offeredBy(s), { cpus: 8, mem: 4096, disk: 9000 })
-  t.match(s.log.records.find(r => r.message.startsWith('the machine has less'))?.fields, {
+  t.match(s.log.records.find(r => r.message.startsWith('the host has fewer resources'))?.fields, {
     why: 'mem 4096 → 16, but tasks have 32',
   })
 })
@@ -431,7 +431,9 @@ t.test('resources added to a running host are offered', async t => {
   has = machineOf('cpus:4;mem:16;disk:10000')
   await s.world.advance(minutes(5))
   t.match(offeredBy(s), { mem: 8192 })
-  const said = s.log.messages('warn').filter(text => text.startsWith('the machine has less'))
+  const said = s.log
+    .messages('warn')
+    .filter(text => text.startsWith('the host has fewer resources'))
   t.equal(said.length, 1, 'said once')
 })
 
@@ -668,8 +670,8 @@ t.test('a reboot is detected only if both boot ids are known', async t => {
     await t.rejects(s.restartAgent({ bootId: now, hostname: 'other' }), {
       code: 'conflict',
       message:
-        /^Agent S0 was started otherwise before: the hostname was agent.example.org and is other\.$/,
-      hint: /--recover=cleanup.*\/work\/meta\/slaves\/latest is removed/,
+        /^The configuration of agent S0 has changed: the hostname was agent.example.org and is other\.$/,
+      hint: /--recover=cleanup.*removing the link \/work\/meta\/slaves\/latest/,
     })
   }
 })

@@ -67,9 +67,21 @@ t.test('rejects invalid tasks', t => {
       ['an empty command', of({ value: '' }), /nothing to run/],
       ['an empty command without a shell', of({ shell: false }), /nothing to run/],
       ['what the image says', { ...of({ shell: false }), ...docker() }, undefined],
-      ['an unnamed variable', variable({ name: '', value: 'x' }), /'' is no name/],
-      ['a variable with =', variable({ name: 'A=B', value: 'x' }), /'A=B' is no name/],
-      ['a variable with NUL', variable({ name: 'A\0', value: 'x' }), /is no name/],
+      [
+        'an unnamed variable',
+        variable({ name: '', value: 'x' }),
+        /'' is not a valid environment variable name/,
+      ],
+      [
+        'a variable with =',
+        variable({ name: 'A=B', value: 'x' }),
+        /'A=B' is not a valid environment variable name/,
+      ],
+      [
+        'a variable with NUL',
+        variable({ name: 'A\0', value: 'x' }),
+        /is not a valid environment variable name/,
+      ],
       ['a good variable', variable({ value: 'x' }), undefined],
       ['a command with NUL', of({ value: 'a\0' }), /contains a NUL/],
       ['an argument with NUL', of({ value: 'a', arguments: ['a', '\0'] }), /contains a NUL/],
@@ -116,10 +128,10 @@ t.test('rejects tasks that this agent does not support', t => {
   const alone = { agent: { ...agent, user: 'alice' } }
   isRefused(
     [
-      ['a secret elsewhere', variable({ type: 'SECRET' }), /'V' is a reference to a secret/],
+      ['a secret elsewhere', variable({ type: 'SECRET' }), /'V' refers to a secret/],
       ['a secret with NUL', variable({ type: 'SECRET', secret: secret('a\0') }), /contains a NUL/],
       ['a secret', variable({ type: 'SECRET', secret: secret('a') }), undefined],
-      ['another user', bob, /'bob'.* not root$/, alone],
+      ['another user', bob, /'bob'.* only root can switch users$/, alone],
       ['another user, for root', bob, undefined],
       [
         'a container in an executor',

@@ -627,7 +627,7 @@ t.test('a command whose end was on disk is not reported as gone', async t => {
   for (const id of ['a', 'b']) processOf(s, id).end(exitedWith(0))
   await moment(s)
   await restart(s)
-  t.notOk(s.log.messages('warn').some(text => text.startsWith('nothing is left')))
+  t.notOk(s.log.messages('warn').some(text => text.startsWith('executor container not found')))
   t.equal(await count(s, 'executors_terminated'), 0)
   t.strictSame(await frameworksOf(s), ['F1'])
   for (const id of ['a', 'b']) s.master.acknowledge(s.master.of(id).at(-1))

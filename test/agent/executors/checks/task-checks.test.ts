@@ -427,7 +427,7 @@ t.test("command checks run inside the task's container", skip, async t => {
   await until(() => !runs('sleep 999.125'), 'all of it is killed')
   processes.killTree(pid, 'SIGKILL')
   await exited
-  await t.rejects(run('true'), /does not run/)
+  await t.rejects(run('true'), /is not running/)
 })
 
 t.test('command checks work under the posix launcher', skip, async t => {
