@@ -60,7 +60,7 @@ t.test('each flag has its effect', t => {
     features: new Set(['secrets']),
     maxInstancesPerOffer: 8,
   })
-  t.match(settings('--enable_features=pods'), [/'pods' is none of external_volumes/])
+  t.match(settings('--enable_features=pods'), [/'pods' is not one of external_volumes/])
   t.end()
 })
 

@@ -23,10 +23,10 @@ t.test('rejects invalid URLs', async t => {
   const wrong: [string, RegExp][] = [
     ['zk://h1:2181', /needs the path/],
     ['zk://h1:2181/', /'\/' itself is not supported/],
-    ['zk:///mesos', /not a server/],
-    ['zk://h1,,h2/mesos', /not a server/],
-    ['zk://h1:0/mesos', /not a server/],
-    ['zk://h1:70000/mesos', /not a server/],
+    ['zk:///mesos', /not a ZooKeeper server/],
+    ['zk://h1,,h2/mesos', /not a ZooKeeper server/],
+    ['zk://h1:0/mesos', /not a ZooKeeper server/],
+    ['zk://h1:70000/mesos', /not a ZooKeeper server/],
     ['zk://ada@h1/mesos', /user:password/],
     ['zk://h1//mesos', /not the path of a node/],
     ['zk://h1/a/../b', /not the path of a node/],
@@ -37,7 +37,7 @@ t.test('rejects invalid URLs', async t => {
   for (const [text, why] of wrong.slice(0, -1)) t.match(whyNoMasters(text), why)
   t.equal(whyNoMasters('zk://h1/mesos'), undefined)
   t.equal(whyNoMasters('h1,h2:5051'), undefined)
-  t.match(whyNoMasters('h1,h1'), /each once/)
+  t.match(whyNoMasters('h1,h1'), /distinct master addresses/)
 })
 
 t.test('any text is read or refused, and the password is not shown', async () => {
@@ -83,10 +83,10 @@ t.test('members are sorted oldest first, and other nodes are ignored', async t =
 t.test('a refusal names the part that is wrong, and the form that is right', async t => {
   const hint = 'Write zk://[user:password@]host1:port1,host2:port2/path.'
   for (const [text, message] of [
-    ['zk://@h/a', /^before the @/],
-    ['zk://:x@h/a', /^before the @/],
-    ['zk://ada:secret/a', /^'ada' is not a server/],
-    ['zk://h:1:2/a', /^'h' is not a server/],
+    ['zk://@h/a', /^expected user:password before the @/],
+    ['zk://:x@h/a', /^expected user:password before the @/],
+    ['zk://ada:secret/a', /^'ada' is not a ZooKeeper server/],
+    ['zk://h:1:2/a', /^'h' is not a ZooKeeper server/],
     ['zk://h/a/./b', /^'\/a\/\.\/b' is not the path/],
     ['zk://h/a:bc//d@e', /^'<secret>@e' is not the path/],
     ['zk://h//', /^it needs the path/],

@@ -74,10 +74,10 @@ t.test('invalid queries are rejected with a reason', async t => {
     t.equal(status, 400)
     return String(body)
   }
-  t.match(await refused('tasks?state=runing'), /no state 'runing'.*running/)
-  t.match(await refused('agents?sort=size'), /sorted by 'size'.*hostname/)
+  t.match(await refused('tasks?state=runing'), /Unknown state 'runing'.*running/)
+  t.match(await refused('agents?sort=size'), /Unknown sort key 'size'.*hostname/)
   t.match(await refused('tasks?limit=-1'), /'limit'/)
-  t.match(await refused('tasks?sort=constructor'), /sorted by/)
+  t.match(await refused('tasks?sort=constructor'), /Unknown sort key/)
 })
 
 t.test('agents show their allocations, and stay listed while disconnected', async t => {
