@@ -162,7 +162,7 @@ export class Agent extends Actor {
     return this.#parts.context
   }
 
-  /** Recovers the state of an earlier agent, if there was one; then looks for the master. */
+  /** Recovers the state of a previous agent process, if there was one; then looks for the master. */
   protected override async initialize(): Promise<void> {
     const options = this.#options
     const { gc, masters, measures = [], recovered: before } = options

@@ -124,7 +124,7 @@ export interface AgentOptions extends AgentSetup {
   /** Records ended tasks on disk. */
   readonly past: Pick<PastTasks, 'add'>
   readonly volumes: VolumeFiles
-  /** Checkpoints of an earlier agent, and the remains of its containers. */
+  /** Checkpoints of a previous agent process, and the remains of its containers. */
   readonly recovered?: Recovered
   /** The reservations and volumes stored in the work directory, whichever agent made them. */
   readonly stored?: StoredRecord

@@ -33,7 +33,7 @@ export interface AgentProcess extends AgentWorld {
   readonly version: string
   /** The content of the file of `--jwt_secret_key`. */
   readonly jwtKey?: Uint8Array | undefined
-  /** The tokens of executors that outlived an earlier agent. */
+  /** The tokens of executors that outlived a previous agent process. */
   readonly earlierTokens?: EarlierTokens | undefined
   readonly domainSocket?: string
   readonly onShutdown?: (reason: string) => void

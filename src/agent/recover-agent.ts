@@ -1,4 +1,4 @@
-// At its start, an agent recovers the tasks and containers that an earlier agent left, or ends them.
+// At its start, an agent recovers the tasks and containers that a previous agent process left, or ends them.
 
 import { UserError } from '../base/errors.ts'
 import type { Logger } from '../base/log.ts'
@@ -35,7 +35,7 @@ export interface RecoverAgentOptions {
   readonly policy: Policy
   /** The machine's boot id; undefined if unknown. */
   readonly bootId?: string | undefined
-  /** `--recover=cleanup`: ends what the earlier agent left, and forgets its id. */
+  /** `--recover=cleanup`: ends what the previous agent process left, and forgets its id. */
   readonly cleanup: boolean
 }
 

@@ -68,7 +68,7 @@ export function coverReservations(
 }
 
 /**
- * Deletes the data of volumes that an earlier agent had begun to delete, and logs which volumes have lost their data. Resolves with the
+ * Deletes the data of volumes that a previous agent process had begun to delete, and logs which volumes have lost their data. Resolves with the
  * volumes whose data is still there.
  */
 export async function recoverVolumes(

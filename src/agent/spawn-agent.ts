@@ -25,7 +25,7 @@ const agents = new WeakMap<Runtime, Agent>()
 
 /**
  * Starts an agent on a listening runtime: the actors `slave(1)`, `task-status-update-manager(1)` and `files`. The agent recovers the
- * earlier agent's state, and registers with the master by itself, for as long as that takes. Resolves with its pid; undefined if it was
+ * previous agent process's state, and registers with the master by itself, for as long as that takes. Resolves with its pid; undefined if it was
  * only to clean up. Rejects as `recoverAgent` does.
  */
 export async function spawnAgent(

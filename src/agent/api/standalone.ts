@@ -81,7 +81,7 @@ export class StandaloneContainers {
     return this.#request(record, () => this.#launch(record))
   }
 
-  /** The containers of an earlier agent that run or whose end is on record, by name. */
+  /** The containers of a previous agent process that run or whose end is on record, by name. */
   *recovered(): IterableIterator<[string, LaunchRequest<LaunchedProcess>]> {
     const { standalone = [], containers } = this.#a.options.recovered ?? {}
     for (const record of standalone) {

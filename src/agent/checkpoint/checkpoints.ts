@@ -1,4 +1,4 @@
-// The agent writes checkpoints before it acts, so that the next agent finds its tasks: its own identity, the frameworks that ask for
+// The agent writes checkpoints before it acts, so that the next agent process finds its tasks: its own identity, the frameworks that ask for
 // checkpoints (`FrameworkInfo.checkpoint`), their executors and tasks, and the updates of each task with their acknowledgements. recover.ts
 // reads all this.
 //
@@ -95,7 +95,7 @@ export class Checkpoints implements StatusUpdateStore {
 
   /** The agent's own record as it was written last. */
   #info: AgentInfo | undefined
-  /** Set by `forgetAgent`: no later agent may find the agent's record. */
+  /** Set by `forgetAgent`: no later agent process may find the agent's record. */
   #isForgotten = false
   #checkedAtMs = Number.NEGATIVE_INFINITY
   #drained: Promise<void> = Promise.resolve()
@@ -114,7 +114,7 @@ export class Checkpoints implements StatusUpdateStore {
     const write = async (): Promise<void> => {
       await disk.write(agentInfoPath(workDir, id), toLine(info), { durable: true })
       await disk.link(metaLatestLink(workDir), id)
-      // The boot id is written last: once it is current, the next agent must be compatible with `slave.info`.
+      // The boot id is written last: once it is current, the next agent process must be compatible with `slave.info`.
       if (bootId !== undefined) await disk.write(bootIdPath(workDir), `${bootId}\n`)
     }
     this.#info = info
@@ -123,7 +123,7 @@ export class Checkpoints implements StatusUpdateStore {
   }
 
   /**
-   * Rewrites the agent's own record if it is missing: without it the next agent would find none of its tasks. Somebody may have removed the
+   * Rewrites the agent's own record if it is missing: without it the next agent process would find none of its tasks. Somebody may have removed the
    * record, or the disk may have been full when it was to be written.
    */
   async #ensureAgentRecord(): Promise<void> {
@@ -165,7 +165,7 @@ export class Checkpoints implements StatusUpdateStore {
     return written
   }
 
-  /** Removes the link to the agent's record, so that the next agent starts with a new id. */
+  /** Removes the link to the agent's record, so that the next agent process starts with a new id. */
   async forgetAgent(): Promise<void> {
     this.#isForgotten = true
     await this.#agent.catch(() => undefined)
@@ -282,7 +282,7 @@ export class Checkpoints implements StatusUpdateStore {
     }
   }
 
-  /** For a task that an earlier agent checkpointed: its updates are appended to this file from now on. */
+  /** For a task that a previous agent process checkpointed: its updates are appended to this file from now on. */
   follow(frameworkId: string, taskId: string, file: Omit<Stream, 'written'>): void {
     this.#follow(frameworkId, taskId, { ...file, written: Promise.resolve() })
   }

@@ -1,4 +1,4 @@
-// Reads the checkpoints of an earlier agent (checkpoints.ts). What becomes of its tasks is decided in tasks/recovery.ts.
+// Reads the checkpoints of a previous agent process (checkpoints.ts). What becomes of its tasks is decided in tasks/recovery.ts.
 
 import * as v from 'valibot'
 import { checked } from '../../base/checked.ts'

@@ -1,4 +1,4 @@
-// Remains of an earlier agent: its checkpoints, and what is left of its containers.
+// Remains of a previous agent process: its checkpoints, and what is left of its containers.
 
 import type { Resource } from '../../messages/resource.ts'
 import type { DrainRecord, StandaloneRecord } from './records.ts'
@@ -15,7 +15,7 @@ export interface Recovered {
   readonly past: readonly PastTask[]
   /** Containers that belong to no framework. */
   readonly standalone: readonly StandaloneRecord[]
-  /** Present if the earlier agent was being drained. */
+  /** Present if the previous agent process was being drained. */
   readonly drain: DrainRecord | undefined
   /** Containers that run, or whose end is on record, by id. */
   readonly containers: ReadonlyMap<string, LaunchedProcess>

@@ -1,4 +1,4 @@
-// The tokens of executors that an earlier agent started. The tokens were derived from the cluster's secret of that time, and stay valid
+// The tokens of executors that a previous agent process started. The tokens were derived from the cluster's secret of that time, and stay valid
 // while these executors live, even if the secret changes. The agent reads the tokens before it listens, since such executors try to reach
 // it all the time.
 

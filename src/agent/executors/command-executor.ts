@@ -29,11 +29,11 @@ export interface CommandExecutorOptions extends BuiltInExecutorOptions {
   readonly killGraceMs?: number
   /** Checkpoints a kill before the command is signalled. Resolves when the kill is on disk, or when the write has failed. */
   readonly noteKill?: (kill: KillRecord) => Promise<void>
-  /** Present if an earlier agent launched the command. */
+  /** Present if a previous agent process launched the command. */
   readonly adopted?: AdoptedCommand
 }
 
-/** A command that an earlier agent launched, and how far it had come. */
+/** A command that a previous agent process launched, and how far it had come. */
 export interface AdoptedCommand {
   readonly task: TaskInfo
   readonly process: LaunchedProcess
@@ -193,7 +193,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     })
   }
 
-  /** Adopts a command that an earlier agent launched. The command runs, or has ended since. */
+  /** Adopts a command that a previous agent process launched. The command runs, or has ended since. */
   #adopt(adopted: AdoptedCommand): Promise<void> {
     const { task, process, state, startedAtMs = this.clock.now(), said, kill } = adopted
     this.#checks = this.#checksOf(task, this.#environmentOf(task), said)
@@ -201,7 +201,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     if (state === 'TASK_STAGING') this.#update('TASK_STARTING')
     if (state === 'TASK_STAGING' || state === 'TASK_STARTING') this.#reportRunning()
     if (kill) {
-      // The earlier agent may have died before it reported TASK_KILLING, or before it sent the signal.
+      // The previous agent process may have died before it reported TASK_KILLING, or before it sent the signal.
       // If the machine's clock was set back since, the kill seems to lie in the future. It then counts from now.
       const agoMs = Math.max(0, this.clock.wall() - kill.time_ms)
       this.#killing = this.#createKill({ ...kill, time_ms: this.clock.now() - agoMs })
@@ -309,7 +309,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     if (this.#process) killing.begin()
   }
 
-  /** `record` has the time of the monotonic clock. The checkpoint gets wall-clock time, which the next agent can compare with its own. */
+  /** `record` has the time of the monotonic clock. The checkpoint gets wall-clock time, which the next agent process can compare with its own. */
   #createKill(record: KillRecord): KillEscalation {
     const { noteKill } = this.options
     return new KillEscalation(record, {

@@ -1,4 +1,4 @@
-// Facts that launchers need of a container: when it is launched, and again when a later agent finds it (KnownContainer).
+// Facts that launchers need of a container: when it is launched, and again when a later agent process finds it (KnownContainer).
 
 import type { FrameworkInfo } from '../../messages/framework.ts'
 import type { ExecutorInfo, TaskInfo } from '../../messages/task.ts'

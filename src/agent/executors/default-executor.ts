@@ -39,7 +39,7 @@ export interface DefaultExecutorOptions extends BuiltInExecutorOptions {
   readonly files: SandboxFiles
   /** Checkpoints that a task was asked to end. */
   readonly noteKill: (taskId: string, kill: KillRecord) => Promise<void>
-  /** The groups that an earlier agent launched. */
+  /** The groups that a previous agent process launched. */
   readonly adopted?: readonly AdoptedGroup[]
 }
 

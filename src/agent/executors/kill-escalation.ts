@@ -87,7 +87,7 @@ export class KillEscalation {
     this.#scheduleSigkill()
   }
 
-  /** The grace period may have begun under an earlier agent, or while the command was being launched. */
+  /** The grace period may have begun under a previous agent process, or while the command was being launched. */
   #scheduleSigkill(): void {
     this.#next?.cancel()
     const { time_ms: sinceMs, grace_ms: graceMs } = this.#record

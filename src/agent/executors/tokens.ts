@@ -22,7 +22,7 @@ export interface ExecutorTokens {
   check(token: string, executor: ExecutorIdentity, nowMs: number): 'valid' | 'unknown' | 'other'
 }
 
-/** The tokens that a principal got from earlier agents and that it still has. */
+/** The tokens that a principal got from previous agent processes and that it still has. */
 export type EarlierTokens = (principal: string) => readonly string[]
 
 const principalOf = ({ frameworkId, executorId }: ExecutorIdentity): string =>

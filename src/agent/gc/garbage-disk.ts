@@ -7,7 +7,7 @@ export interface Garbage {
 }
 
 export interface GarbageDisk {
-  /** Directories that earlier agents may have left: sandboxes, and checkpoints of agents that no longer exist. */
+  /** Directories that previous agent processes may have left: sandboxes, and checkpoints of agents that no longer exist. */
   find(): Promise<readonly Garbage[]>
   /** Part of the disk that is used, 0 to 1. */
   used(): Promise<number>

@@ -48,7 +48,7 @@ export class SandboxGc {
     this.#allowedMs = options.delayMs
   }
 
-  /** To be called once: finds what earlier agents left. `isInUse`: whether a directory must stay. */
+  /** To be called once: finds what previous agent processes left. `isInUse`: whether a directory must stay. */
   async begin(isInUse: (directory: string) => boolean): Promise<void> {
     const { clock, disk, log } = this.#o
     try {

@@ -1,4 +1,4 @@
-// Where an agent that has an id keeps its sandboxes, and where the next agent finds that id.
+// Where an agent that has an id keeps its sandboxes, and where the next agent process finds that id.
 
 import { messageOf } from '../../base/errors.ts'
 import type { AgentContext } from '../context.ts'

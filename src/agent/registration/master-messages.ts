@@ -65,7 +65,7 @@ export async function reregistered(
       'ignoring reregistration with another id',
     )
   }
-  // The answer is to an earlier agent process, so the master has that process' tasks. The next request of this process corrects that.
+  // The answer is to a previous agent process, so the master has that process' tasks. The next request of this process corrects that.
   if (process !== undefined && process !== state.master.process) {
     return log.info({ master: from }, 'ignoring response to a previous agent process')
   }
@@ -135,7 +135,7 @@ function shutDownAgent(a: AgentContext, reason: string): void {
   state.ending = reason
   stopRegistration(a)
   void options.checkpoints.forgetAgent()
-  // No later agent would recover standalone containers: from now on they end with this agent.
+  // No later agent process would recover standalone containers: from now on they end with this agent.
   for (const id of state.standalone) options.processes.forget?.(id)
   for (const framework of [...state.frameworks.values()]) endFramework(a, framework)
   endAgentIfIdle(a)

@@ -84,7 +84,7 @@ export async function statusAcknowledged(
   try {
     await a.actor.resume(saveStored(a))
   } catch (error) {
-    // The next agent sends the status once more.
+    // The next agent process sends the status once more.
     a.log.warn(
       { operation: uuid, error: messageOf(error) },
       'failed to checkpoint the acknowledgement of an operation status',

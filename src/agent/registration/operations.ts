@@ -2,7 +2,7 @@
 //
 //   apply_operation ─▶ waits for the operations before it
 //                   ─▶ directories of new volumes are made
-//                   ─▶ the result is checkpointed: from now on a later agent has it, too
+//                   ─▶ the result is checkpointed: from now on a later agent process has it, too
 //                   ─▶ the data of destroyed volumes is deleted
 //                   ─▶ operation-statuses.ts reports to the master
 //
@@ -84,7 +84,7 @@ async function perform(a: AgentContext, message: ApplyOperation): Promise<string
   stored.settle()
   if (destroyed.length > 0) {
     await deleteData(a).catch((error: unknown) => {
-      // The volume is gone for good. The next agent tries again, and so does an operation that makes a volume at that path.
+      // The volume is gone for good. The next agent process tries again, and so does an operation that makes a volume at that path.
       a.log.error({ error: messageOf(error) }, 'failed to delete the data of a destroyed volume')
     })
   }

@@ -95,7 +95,7 @@ export interface AgentExecutor {
   readonly whyKilled: Map<string, NonNullable<KillTask['why']>>
   /** Kills to send to the executor when it reconnects. */
   readonly kills: TaskKill[]
-  /** An earlier agent launched the executor, and the executor has not subscribed to this agent yet. */
+  /** A previous agent process launched the executor, and the executor has not subscribed to this agent yet. */
   isRecovered: boolean
   /** Whether the executor was ever given a task. */
   wasUsed: boolean

@@ -49,7 +49,7 @@ export class StoredResources {
   /** Tasks and executors whose reservations and volumes are not confirmed: they wait for `idle`, or were refused after that wait. */
   readonly undecided = new WeakSet<object>()
 
-  /** `record`: the checkpoint of an earlier agent. */
+  /** `record`: the checkpoint of a previous agent process. */
   constructor(record: Partial<Stored> = {}) {
     const { operations = [], origins = [], removing = [], resources = [] } = record
     this.resources = Resources.of(resources)
@@ -70,7 +70,7 @@ export class StoredResources {
     this.operations.set(operation.uuid.value, operation)
   }
 
-  /** The record for the next agent. It contains the outcome that is being checkpointed right now. */
+  /** The record for the next agent process. It contains the outcome that is being checkpointed right now. */
   record() {
     const { coming, operations } = this
     const { origins, removing, resources } = coming ?? this

@@ -59,7 +59,7 @@ export class TaskStatusUpdateManager extends Actor {
     return this.#call(() => this.#update(update))
   }
 
-  /** Restores a task's update stream from an earlier agent. */
+  /** Restores a task's update stream from a previous agent process. */
   restore(stream: StatusUpdateStream): void {
     this.dispatch(() => {
       const { frameworkId, taskId } = stream

@@ -33,7 +33,7 @@ export async function applyDrain(a: AgentContext, config: DrainConfig | undefine
   if (config && state.drain && isSame(config, state.drain.config)) await drainTasks(a)
 }
 
-/** Resumes the drain of an earlier agent. */
+/** Resumes the drain of a previous agent process. */
 export const resumeDrain = drainTasks
 
 async function checkpointDrain(

@@ -35,7 +35,7 @@ export function killTask(
   if (why) executor.whyKilled.set(taskId, why)
   if (executor.queued.has(taskId)) return killQueued(a, executor, taskId)
   if (!executor.tasks.has(taskId)) return
-  // An executor of an earlier agent is REGISTERING until it subscribes again. It gets the kill then.
+  // An executor of a previous agent process is REGISTERING until it subscribes again. It gets the kill then.
   if (executor.state !== 'RUNNING' && executor.state !== 'REGISTERING') return
   sendKill(executor, { task_id, kill_policy })
 }

@@ -74,7 +74,7 @@ async function tryLaunch(a: AgentContext): Promise<string | undefined> {
   const containerId = actor.random.uuid()
   const attempt = async (): Promise<string | undefined> => {
     options.renew?.()
-    // The agent's record is written before each launch, for the next agent.
+    // The agent's record is written before each launch, for the next agent process.
     await checkpoints.agent(state.info)
     await files.makeDirectory(directory, SANDBOX_MODE)
     const process = await processes.launch({

@@ -206,7 +206,7 @@ function expectResubscription(
   expectExecutor(a, executor, 'reregister', settings.executorReregistrationTimeoutMs)
 }
 
-/** A command that an earlier agent launched, and how far it had come. */
+/** A command that a previous agent process launched, and how far it had come. */
 function adopted(
   { actor: { clock } }: AgentContext,
   executor: AgentExecutor,

@@ -176,7 +176,7 @@ async function saveToken(
   }
 }
 
-/** Adopts a command that an earlier agent launched: the command runs, or has ended. */
+/** Adopts a command that a previous agent process launched: the command runs, or has ended. */
 export function adoptCommand(
   a: AgentContext,
   executor: AgentExecutor,
@@ -186,7 +186,7 @@ export function adoptCommand(
   startCommandExecutor(a, executor, command)
 }
 
-/** Adopts the task groups that the default executor of an earlier agent launched. */
+/** Adopts the task groups that the default executor of a previous agent process launched. */
 export function adoptGroups(
   a: AgentContext,
   executor: AgentExecutor,
@@ -196,7 +196,7 @@ export function adoptGroups(
   startDefaultExecutor(a, executor, groups)
 }
 
-/** Adopts the process of an executor that an earlier agent started. Resolves when the process has ended. */
+/** Adopts the process of an executor that a previous agent process started. Resolves when the process has ended. */
 export function adoptProcess(
   a: AgentContext,
   executor: AgentExecutor,

@@ -18,7 +18,7 @@ export interface ImageSource {
 /**
  * Gives `target` the files, owner and mode of `path`, if the image has it. Docker does that for
  * its own volumes when it creates a container, so `target` becomes the volume of a container that
- * never starts. The next agent removes a leftover container by its label.
+ * never starts. The next agent process removes a leftover container by its label.
  */
 export async function copyDirectory(
   { docker, token, containerId, image, signal, removeLater }: ImageSource,

@@ -187,7 +187,7 @@ export class DockerContainerizer implements Processes {
     for (let waitMs = FIRST_POLL_MS; ; waitMs = Math.min(2 * waitMs, MAX_POLL_MS)) {
       const pause = new Promise<void>(resolve => clock.delay(waitMs, resolve))
       await this.#resume(hasEnded ? pause : Promise.race([ended, pause]))
-      // The agent is shutting down. The next agent will inspect the container.
+      // The agent is shutting down. The next agent process will inspect the container.
       if (this.#isClosed) return new Promise(() => {})
       const isLast = hasEnded
       const state = await this.#resume(queries.inspect(name)).catch((): typeof UNKNOWN => UNKNOWN)

@@ -1,4 +1,4 @@
-// Records of Docker containers in the runtime directory, for the guard and the next agent.
+// Records of Docker containers in the runtime directory, for the guard and the next agent process.
 //
 //   <runtime_dir>/docker/<token>/
 //   ├── command                 the docker command and its options, one word a line

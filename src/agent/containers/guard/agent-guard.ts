@@ -9,7 +9,7 @@
 // 3. kills all containers that do not outlive their agent, in case the old guard had not finished that;
 // 4. takes a lease and starts a guard. It launches nothing before that guard is recorded.
 //
-// If the agent dies between these steps, nobody watches the surviving containers until the next agent starts. That may also be an
+// If the agent dies between these steps, nobody watches the surviving containers until the next agent process starts. That may also be an
 // agent of another work directory with the same runtime directory: it starts a guard for such tokens (`#guardOrphans`).
 
 import { type ChildProcess, spawn } from 'node:child_process'

@@ -107,13 +107,13 @@ export function removeSurvival(runtimeDir: string, id: string): void {
   rmSync(survivesPath(runtimeDir, id), { force: true })
 }
 
-/** Records that a surviving container got SIGTERM, so that the next agent waits for all its processes. */
+/** Records that a surviving container got SIGTERM, so that the next agent process waits for all its processes. */
 export function recordTerminating(runtimeDir: string, id: string): void {
   if (!existsSync(survivesPath(runtimeDir, id))) return
   try {
     writeFileSync(terminatingPath(runtimeDir, id), '')
   } catch {
-    // The next agent then sends SIGTERM again, and waits for the first process only.
+    // The next agent process then sends SIGTERM again, and waits for the first process only.
   }
 }
 

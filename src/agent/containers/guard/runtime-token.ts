@@ -26,7 +26,7 @@ export function runtimeToken(workDir: string, runtimeDir: string): string {
   const isOurs = place === undefined || place === runtimeDir
   const token = isOurs && known !== undefined && isToken(known) ? known : newToken()
   if (token !== known) replace(path, token)
-  // Written last: if the agent dies before this, the next agent makes a new token again.
+  // Written last: if the agent dies before this, the next agent process makes a new token again.
   if (place !== runtimeDir) replace(placePath, runtimeDir)
   return token
 }

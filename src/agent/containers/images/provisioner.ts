@@ -11,7 +11,7 @@
 //   └── trash/
 //
 // The container's init mounts overlayfs in the container's own mount namespace. The kernel unmounts it when the container's last process
-// ends, so a crash leaves no mount behind. Only directories are left, and the next agent finds and removes them.
+// ends, so a crash leaves no mount behind. Only directories are left, and the next agent process finds and removes them.
 
 import { chmodSync } from 'node:fs'
 import {
@@ -47,7 +47,7 @@ import type { ImageStore, StoredImage } from './store.ts'
 export interface ImageProvisionerOptions {
   readonly directory: string
   readonly backend: Backend
-  /** Absent if this agent uses no images. It then only removes what an earlier agent left. */
+  /** Absent if this agent uses no images. It then only removes what a previous agent process left. */
   readonly store?: ImageStore
   /** Names of images that are never pruned. */
   readonly excluded?: readonly string[]
@@ -260,7 +260,7 @@ export class ImageProvisioner extends LocalActor {
     return `${this.#o.directory}/containers/${containerId}`
   }
 
-  /** Finds the root file system that an earlier agent made. */
+  /** Finds the root file system that a previous agent process made. */
   async #recoverRootfs(containerId: string): Promise<Provisioned | undefined> {
     try {
       const text = await readFile(this.#imagePath(containerId), 'utf8')
@@ -299,7 +299,7 @@ export class ImageProvisioner extends LocalActor {
     return { directory, options }
   }
 
-  /** Digests of the layers that an earlier agent's container is mounted from. Empty for the copy backend. */
+  /** Digests of the layers that a previous agent process's container is mounted from. Empty for the copy backend. */
   async #mountedLayers(containerId: string): Promise<string[]> {
     const links = `${this.#directory(containerId)}/backends/overlay/scratch/${ROOT}/${OVERLAY.lower}`
     const names = await readdir(links).catch(() => [])

@@ -18,11 +18,11 @@ export interface Isolator {
    */
   prepare(container: ContainerConfig, plan: LaunchPlan, stop?: AbortSignal): void | Promise<void>
   /**
-   * Rebuilds this isolator's part of the plan for a container that an earlier agent started, without changing the container. Absent:
+   * Rebuilds this isolator's part of the plan for a container that a previous agent process started, without changing the container. Absent:
    * `prepare` only adds to the plan, and is called instead.
    */
   replan?(container: ContainerConfig, plan: LaunchPlan): void | Promise<void>
-  /** Called when all containers of earlier agents that still run have been planned again. */
+  /** Called when all containers of previous agent processes that still run have been planned again. */
   recovered?(): Promise<void>
   /**
    * Keeps what a container's nested containers share (their network) until the returned function is called, even while no nested container exists.

@@ -26,7 +26,7 @@ export class PipedLogger implements ContainerLogger {
 
   constructor(options: PipedLoggerOptions) {
     this.#o = options
-    // Containers of an earlier agent may be writing.
+    // Containers of a previous agent process may be writing.
     if (existsSync(logsDir(options.runtimeDir, options.token))) this.#resume()
   }
 

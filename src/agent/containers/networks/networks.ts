@@ -72,7 +72,7 @@ export class Networks {
     })
   }
 
-  /** Adds a container that an earlier agent launched to its network. Undefined if the container has none of its own. */
+  /** Adds a container that a previous agent process launched to its network. Undefined if the container has none of its own. */
   rejoin(member: string): JoinedNetwork | undefined {
     const { store } = this.#o
     const id = withParents(member).find(each => store.has(each))
@@ -161,7 +161,7 @@ export class Networks {
     }
     const record: NetworkRecord = { owner, hostname, attachments }
     try {
-      // The record comes first, so that the next agent can undo everything that follows.
+      // The record comes first, so that the next agent process can undo everything that follows.
       await store.write(id, record)
       await store.createNamespaces(id, hostname, stop)
       const to = { id, netns: store.path(id, 'ns') }
@@ -185,7 +185,7 @@ export class Networks {
     if (resolv !== undefined) await store.writeFile(id, 'resolv.conf', resolv)
   }
 
-  /** Takes a network down. If a plugin fails the record stays, and the next agent tries again. */
+  /** Takes a network down. If a plugin fails the record stays, and the next agent process tries again. */
   async #tearDown(id: string): Promise<void> {
     const { store, plugins, log } = this.#o
     if (!store.has(id)) return

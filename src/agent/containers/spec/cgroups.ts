@@ -25,7 +25,7 @@ export interface DeviceLists {
     more: readonly string[],
     fewer: readonly string[],
   ): void | Promise<void>
-  /** The container's list, which an earlier agent may have made. */
+  /** The container's list, which a previous agent process may have made. */
   allowed(containerId: string): readonly string[] | Promise<readonly string[]>
 }
 

@@ -97,7 +97,7 @@ export interface LaunchedProcess {
   limitation?(): Limitation | undefined
 }
 
-/** A container that an earlier agent launched. */
+/** A container that a previous agent process launched. */
 export interface RecoverableContainer {
   readonly containerId: string
   /** This and the following fields are as in the `LaunchSpec`. */

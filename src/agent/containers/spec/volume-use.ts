@@ -171,7 +171,7 @@ export class VolumeUse {
     }
   }
 
-  /** Registers the volumes of a container that an earlier agent started. */
+  /** Registers the volumes of a container that a previous agent process started. */
   recover(containerId: string, volumes: readonly PersistentVolume[] = []): void {
     for (const volume of volumes) this.#add(containerId, volume)
   }

@@ -35,7 +35,7 @@ export interface TaskChecksOptions {
   readonly onHealth: (kills: boolean, cause?: string) => void
   /** Called when the check has another result than before. */
   readonly onCheck: () => void
-  /** The last results that an earlier agent reported. */
+  /** The last results that a previous agent process reported. */
   readonly before?: Pick<TaskStatus, 'healthy' | 'check_status'> | undefined
 }
 

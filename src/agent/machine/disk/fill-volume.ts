@@ -6,7 +6,7 @@
 //   whole disk   the entries of <root>/.mesos-staging-<random>/files/ move up to <root>.
 //
 // Tasks control every name on a whole disk. So the state of its fill is recorded in the work
-// directory, and the next agent completes or discards only what such a record names.
+// directory, and the next agent process completes or discards only what such a record names.
 
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'

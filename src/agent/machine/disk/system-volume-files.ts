@@ -115,7 +115,7 @@ export class SystemVolumes implements VolumeFiles {
 
   /**
    * To be called once, with all resources of `--resources`: makes missing directories for disks of kind PATH, and goes on deleting what
-   * an earlier agent has begun to delete. Throws a `UserError` if a disk cannot be used.
+   * a previous agent process has begun to delete. Throws a `UserError` if a disk cannot be used.
    */
   prepare(resources: readonly Resource[]): void {
     const roots = new Set([this.#workDir])

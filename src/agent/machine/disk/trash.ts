@@ -20,10 +20,10 @@ export class Trash {
   readonly #o: TrashOptions
   #gathered: string[] = []
   #removal: Promise<void> | undefined
-  /** Number for the next name. It is above the names that an earlier agent used, whose removal may be in progress. */
+  /** Number for the next name. It is above the names that a previous agent process used, whose removal may be in progress. */
   #count: number
 
-  /** Also removes what an earlier agent left in the trash. */
+  /** Also removes what a previous agent process left in the trash. */
   constructor(options: TrashOptions) {
     this.#o = options
     const { directory } = options
@@ -59,7 +59,7 @@ export class Trash {
   async #removeAll(): Promise<void> {
     const { rm, failed, gatherMs = 0 } = this.#o
     while (this.#gathered.length > 0) {
-      // If the agent ends meanwhile, the next agent empties the trash.
+      // If the agent ends meanwhile, the next agent process empties the trash.
       if (gatherMs > 0) await new Promise(resolve => setTimeout(resolve, gatherMs).unref())
       const paths = this.#gathered.splice(0, MAX_PATHS_PER_RM)
       try {

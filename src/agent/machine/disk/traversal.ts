@@ -11,7 +11,7 @@ const LEVELS = 6
 const EXECUTORS = 2
 
 /**
- * Gives everybody search permission on the agent's own directories above the sandboxes, which an earlier agent may have made under the
+ * Gives everybody search permission on the agent's own directories above the sandboxes, which a previous agent process may have made under the
  * umask of a hardened host. Returns the work directory and those above it that lack this permission: they are the operator's, and stay
  * as they are.
  */

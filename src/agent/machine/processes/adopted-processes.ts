@@ -1,4 +1,4 @@
-// Waits for processes that are not this agent's children, because an earlier agent started them.
+// Waits for processes that are not this agent's children, because a previous agent process started them.
 //
 // The kernel reports a process' end only to its parent, so this file polls the processes several times a second. The cheapest system call
 // tells whether a pid exists. But the pid may have been given to another process, or may belong to a process that has exited and that its

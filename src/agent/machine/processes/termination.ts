@@ -32,7 +32,7 @@ export class Termination {
     for (const { pid } of this.#pending) signalTo(pid, signal)
   }
 
-  /** As `signal`, for processes that an earlier agent has signalled already. */
+  /** As `signal`, for processes that a previous agent process has signalled already. */
   resume(pids: readonly number[]): void {
     const running = pids
       .flatMap(pid => readStat(pid) ?? [])

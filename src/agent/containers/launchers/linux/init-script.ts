@@ -7,7 +7,7 @@
 //   agent ─▶ nsenter ─▶ …                                 with a network of its own, which exists before the container
 //
 // The init enters the cgroups before anything else runs in the container: a process that is born in a cgroup has never been outside. The init
-// also reports the exit status, since it outlives an agent that dies: the next agent finds the file. As process 1 the init reaps orphaned
+// also reports the exit status, since it outlives an agent that dies: the next agent process finds the file. As process 1 the init reaps orphaned
 // processes, and when the init ends, the kernel kills the rest of the namespace.
 //
 // A shell reports a child that a signal ended only as `128 + signal`, which a program may also exit with. But it prints a message about

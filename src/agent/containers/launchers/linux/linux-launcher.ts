@@ -9,7 +9,7 @@
 //   status     how the program ended; the init makes it empty at its start
 //   survives   the token, if the container outlives its agent
 //
-// After an agent has died, these records let its guard or the next agent find the containers, kill them, and learn how they ended.
+// After an agent has died, these records let its guard or the next agent process find the containers, kill them, and learn how they ended.
 
 import { existsSync, unlinkSync, writeFileSync } from 'node:fs'
 import { rmdir } from 'node:fs/promises'
@@ -106,7 +106,7 @@ interface Container {
   /** The first process becomes the program: there is no init. */
   readonly isDirect?: boolean
   kill: KillSignal | undefined
-  /** An earlier agent has sent SIGTERM. Many servers treat a second one as an order to abort. */
+  /** A previous agent process has sent SIGTERM. Many servers treat a second one as an order to abort. */
   wasSignalled?: boolean
   termination?: Termination
   /** The latest step of the termination. Steps never overlap, or processes would be signalled twice. */
@@ -157,7 +157,7 @@ export class LinuxLauncher implements Launcher {
       // When the agent shuts down, it kills its containers. The task did not end by itself, so the exit is not reported.
       return guard.isClosed ? NEVER : this.#end(container, exit)
     })
-    // The next agent waits for this process. The container can be found and ended without this record, by its cgroups.
+    // The next agent process waits for this process. The container can be found and ended without this record, by its cgroups.
     try {
       writeFileSync(pidPath(guard.runtimeDir, id), `${pid}\n${start} ${guard.token}\n`)
     } catch (error) {
@@ -214,7 +214,7 @@ export class LinuxLauncher implements Launcher {
     const ending = async (): Promise<RecordedExit> => {
       await (record ? this.#adopted.ended(record.pid, record.start) : this.#awaitEmpty(id))
       await this.#awaitRemaining(container)
-      // This agent is shutting down too: the next agent will report the exit.
+      // This agent is shutting down too: the next agent process will report the exit.
       if (guard.isClosed) return NEVER
       this.#containers.delete(pid)
       return readExit(guard.runtimeDir, id) ?? KILLED

@@ -71,7 +71,7 @@ interface Container {
   readonly signalled: Map<number, Stat>
   /** Present from SIGTERM until SIGKILL. */
   termination?: Termination | undefined
-  /** An earlier agent has sent SIGTERM. Many servers take a second one as an order to abort. */
+  /** A previous agent process has sent SIGTERM. Many servers take a second one as an order to abort. */
   wasTerminating?: boolean
 }
 
@@ -183,7 +183,7 @@ export class PosixLauncher implements Launcher {
     const ending = async (): Promise<RecordedExit> => {
       await this.#adopted.ended(pid, start)
       await this.#awaitRemaining(container)
-      // This agent is shutting down too: the next agent will report the exit.
+      // This agent is shutting down too: the next agent process will report the exit.
       if (this.#closed) return NEVER
       this.#ended(container)
       const end = readExit(this.#runtimeDir, id)
