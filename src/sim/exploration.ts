@@ -9,12 +9,12 @@ import { StateCheck } from './state-check.ts'
 import { ListsCheck } from './lists-check.ts'
 import { FAULT_KINDS, type FaultKind, Faults } from './faults.ts'
 import { finalProblems, heldAtRest, momentaryProblems } from './invariants.ts'
-import { promise, promiseNothing } from './sharing-operators.ts'
+import { setStandardQuota, removeStandardQuota } from './sharing-operators.ts'
 import { type Framework, SimulatedFrameworks } from './simulated-frameworks.ts'
 import { SimulatedExecutors } from './simulated-executors.ts'
 import { StorageCheck } from './storage-check.ts'
 import { TaskRuns } from './task-runs.ts'
-import { type Habit, HABITS, randomProfile, type Profile } from './profiles.ts'
+import { type Behaviour, BEHAVIOURS, randomProfile, type Profile } from './profiles.ts'
 import { Transcript } from './transcript.ts'
 
 export interface ExplorationOptions {
@@ -24,7 +24,7 @@ export interface ExplorationOptions {
   /** Kinds of faults. Default: the seed chooses. */
   readonly kinds?: readonly FaultKind[]
   /** Runs one framework for each of these habits. Default: all habits. */
-  readonly habits?: readonly Habit[]
+  readonly habits?: readonly Behaviour[]
   /** How many of the last events a failure shows; default 300. */
   readonly transcriptLines?: number
   readonly level?: 'debug' | 'info'
@@ -56,7 +56,7 @@ export interface ExplorationReport {
 
 const STEP_MS = 100
 /** Low limits, under which processes accept little at a time. An agent's reregistration message still fits. */
-const NARROW: Partial<Limits> = {
+const LOW_LIMITS: Partial<Limits> = {
   maxWaitingEvents: 10,
   maxWaitingBytes: 20_000,
   maxTotalWaitingBytes: 60_000,
@@ -121,7 +121,7 @@ class Exploration {
       program: (host, spec) => executors.program(host, spec) ?? this.#runs.program(host, spec),
       // In a large cluster actors of one process exchange objects directly, as they really do.
       isolate: options.scale === undefined,
-      ...(this.#isNarrow() && { limits: NARROW }),
+      ...(this.#isNarrow() && { limits: LOW_LIMITS }),
       inspect: m => {
         this.#masterState.attach(m)
         this.#lists.attach(m)
@@ -202,7 +202,7 @@ class Exploration {
   async #injectFaults(): Promise<void> {
     const { world } = this.#cluster
     await this.#cluster.startMaster()
-    void promise(this.#cluster)
+    void setStandardQuota(this.#cluster)
     const { scale } = this.#o
     const agents = scale?.agents ?? 2 + this.#random.integer(4)
     // With some seeds the agents have additional disks.
@@ -213,11 +213,11 @@ class Exploration {
     const steps = minutes(this.#o.minutes) / STEP_MS
     for (let step = 0; step < steps && this.#problems.length === 0; step++) {
       if (this.#random.next() < STEP_MS / strikeMs) {
-        const strike = (at: 'any' | 'one'): void => {
-          world.clock.delay(this.#random.next() * STEP_MS, () => this.#faults.strike(at))
+        const inject = (at: 'any' | 'one'): void => {
+          world.clock.delay(this.#random.next() * STEP_MS, () => this.#faults.inject(at))
         }
-        strike('any')
-        for (let i = AGENTS_PER_FAULT; i < agents; i += AGENTS_PER_FAULT) strike('one')
+        inject('any')
+        for (let i = AGENTS_PER_FAULT; i < agents; i += AGENTS_PER_FAULT) inject('one')
       }
       await world.advance(STEP_MS)
       await this.#check(step % (scale ? STEPS_PER_CHECK_AT_SCALE : STEPS_PER_CHECK) === 0)
@@ -226,7 +226,8 @@ class Exploration {
 
   #profiles(): Profile[] {
     const { scale } = this.#o
-    if (!scale) return (this.#o.habits ?? HABITS).map(habit => randomProfile(this.#random, habit))
+    if (!scale)
+      return (this.#o.habits ?? BEHAVIOURS).map(habit => randomProfile(this.#random, habit))
     const { frameworks, tasks } = scale
     return Array.from({ length: frameworks }, (_, i) => ({
       ...randomProfile(this.#random, 'batch'),
@@ -239,14 +240,14 @@ class Exploration {
   /** The second phase: ends all faults, then all tasks, all frameworks and all processes. */
   async #recover(): Promise<void> {
     const { world } = this.#cluster
-    this.#faults.calm()
-    this.#frameworks.followAll()
+    this.#faults.stop()
+    this.#frameworks.startPendingSchedulers()
     const calmMs = world.clock.now()
     await this.#launchAll()
     await this.#reclaimLent()
     for (const { abandoned, scheduler } of this.#frameworks.all) if (!abandoned) scheduler.finish()
     const endMs = Math.max(calmMs + REST_MS, world.clock.now() + LAST_MS)
-    while (world.clock.now() < endMs && this.#problems.length === 0) await this.#restOn()
+    while (world.clock.now() < endMs && this.#problems.length === 0) await this.#advanceAndCheck()
     if (this.#problems.length > 0) return
     const state = await this.#cluster.state()
     for (const text of heldAtRest(state)) this.#problem(text)
@@ -254,7 +255,7 @@ class Exploration {
       this.#problem(`${state.slaves.length} agents of ${this.#cluster.agents.length} are there`)
     }
     const volumes = this.#masterState.volumes()
-    for (const text of this.#storage.unlike(this.#masterState.agents())) this.#problem(text)
+    for (const text of this.#storage.findMismatches(this.#masterState.agents())) this.#problem(text)
     for (const { ledger, profile, abandoned, scheduler } of this.#frameworks.all) {
       const lost = [...ledger.volumes.kept].filter(
         id => !volumes.includes(id) && !this.#destroyRequested.has(id),
@@ -267,17 +268,17 @@ class Exploration {
       if (abandoned || ledger.removed) continue
       if (!scheduler.isSubscribed) this.#problem(`${ledger.name} is not subscribed`)
       const wasRemoved = this.#removed.has(ledger.frameworkId?.value ?? '')
-      const word = { ledger, wasRemoved, partitionAware: profile.partitionAware }
-      for (const text of finalProblems(word, state, this.#runs)) this.#problem(text)
+      const expectation = { ledger, wasRemoved, partitionAware: profile.partitionAware }
+      for (const text of finalProblems(expectation, state, this.#runs)) this.#problem(text)
     }
     for (const { scheduler, address } of this.#frameworks.all) if (address) scheduler.teardown()
-    this.#faults.endMending()
-    void promiseNothing(this.#cluster)
+    this.#faults.stopRestoreRetries()
+    void removeStandardQuota(this.#cluster)
     await world.advance(seconds(10))
     await this.#end()
   }
 
-  async #restOn(): Promise<void> {
+  async #advanceAndCheck(): Promise<void> {
     const { clock } = this.#cluster.world
     await this.#cluster.world.advance(seconds(10))
     await this.#check(!this.#o.scale || (clock.now() - this.#startMs) % minutes(2) < seconds(10))
@@ -293,13 +294,13 @@ class Exploration {
       )
     for (const { abandoned, scheduler, profile } of this.#frameworks.all) {
       if (abandoned || profile.habit === 'borrower') continue
-      if (profile.habit === 'sleeper') scheduler.insist()
+      if (profile.habit === 'sleeper') scheduler.claimGuarantee()
       else scheduler.finish()
     }
-    while (!sleepers().every(({ scheduler }) => scheduler.hasPromised)) {
+    while (!sleepers().every(({ scheduler }) => scheduler.hasFullGuarantee)) {
       if (this.#problems.length > 0) return
       if (clock.now() >= endMs) return this.#problem('lent resources were not reclaimed')
-      await this.#restOn()
+      await this.#advanceAndCheck()
     }
   }
 
@@ -355,7 +356,7 @@ class Exploration {
     if (this.#cluster.isDown(MASTER)) return
     this.#lists.follow()
     if (!look) return
-    for (const text of this.#masterState.lookAtAll()) this.#problem(text)
+    for (const text of this.#masterState.checkAll()) this.#problem(text)
     for (const text of this.#lists.look()) this.#problem(text)
     const state = await this.#cluster.stateIfLeading()
     if (state) for (const text of momentaryProblems(state)) this.#problem(text)

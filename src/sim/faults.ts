@@ -38,7 +38,7 @@ export class Faults {
   readonly struck = new Map<FaultKind, number>()
   readonly #rules = new Set<Rule>()
   readonly #timers = new Set<Timer>()
-  #calm = false
+  #isStopped = false
   #isOver = false
 
   constructor(options: FaultsOptions) {
@@ -61,7 +61,7 @@ export class Faults {
   /**
    * Injects a random fault now or, in half of the cases, when a randomly chosen message is next sent. `one` leaves out the kinds in `AT_MASTER`.
    */
-  strike(at: 'any' | 'one' = 'any'): void {
+  inject(at: 'any' | 'one' = 'any'): void {
     const { random, cluster } = this.#o
     const { pick } = this.#context
     const kinds = at === 'any' ? this.#o.kinds : this.#o.kinds.filter(kind => !AT_MASTER.has(kind))
@@ -84,10 +84,10 @@ export class Faults {
   }
 
   hit(kind: FaultKind): void {
-    if (this.#calm) return
+    if (this.#isStopped) return
     this.struck.set(kind, (this.struck.get(kind) ?? 0) + 1)
-    const strike: FaultInjector = INJECTORS[kind]
-    strike(this.#context)
+    const injector: FaultInjector = INJECTORS[kind]
+    injector(this.#context)
   }
 
   /** Whether an injected fault explains the exit of a process. If so, the process is restarted. */
@@ -113,8 +113,8 @@ export class Faults {
   }
 
   /** Ends all faults, and injects no new ones. Frameworks without a scheduler stay without one. */
-  calm(): void {
-    this.#calm = true
+  stop(): void {
+    this.#isStopped = true
     const { cluster, note } = this.#o
     const { world, disk } = cluster
     note('calm')
@@ -144,7 +144,7 @@ export class Faults {
   }
 
   /** Stops the retries of `restoreCluster`, which undoes the changes of operators. */
-  endMending(): void {
+  stopRestoreRetries(): void {
     this.#isOver = true
   }
 

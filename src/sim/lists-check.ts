@@ -40,10 +40,10 @@ export class ListsCheck {
     if (!m || !lists) return []
     const fresh = listsOf(m)
     const found = [
-      ...unlike('tasks', KINDS.tasks, lists.tasks, fresh.tasks),
-      ...unlike('agents', KINDS.agents, lists.agents, fresh.agents),
-      ...unlike('frameworks', KINDS.frameworks, lists.frameworks, fresh.frameworks),
-      ...unlike('offers', KINDS.offers, lists.offers, fresh.offers),
+      ...findMismatches('tasks', KINDS.tasks, lists.tasks, fresh.tasks),
+      ...findMismatches('agents', KINDS.agents, lists.agents, fresh.agents),
+      ...findMismatches('frameworks', KINDS.frameworks, lists.frameworks, fresh.frameworks),
+      ...findMismatches('offers', KINDS.offers, lists.offers, fresh.offers),
     ]
     const overview = (of: LiveLists) =>
       inOrder(runSteps(overviewOf(m, of, { startedAtMs: 0, electedAtMs: 0 }, [])))
@@ -60,7 +60,7 @@ function listsOf(m: MasterContext): LiveLists {
   return lists
 }
 
-function unlike<Row extends AnyRow>(
+function findMismatches<Row extends AnyRow>(
   name: keyof typeof QUERIES,
   kind: ListKind<Row>,
   kept: LiveList<Row>,

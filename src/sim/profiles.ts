@@ -27,7 +27,7 @@ import { STUBBORN } from './task-runs.ts'
  * - `borrower`: takes revocable resources, and keeps many of them until it is preempted. `sleeper`: wakes now and then, and claims its
  *   role's quota guarantee.
  */
-export const HABITS = [
+export const BEHAVIOURS = [
   'greedy',
   'decliner',
   'killer',
@@ -40,10 +40,10 @@ export const HABITS = [
   'sleeper',
 ] as const
 /** `idle` keeps offers and does nothing with them. `batch` runs a fixed number of tasks, as many at once as fit. */
-export type Habit = (typeof HABITS)[number] | 'idle' | 'batch'
+export type Behaviour = (typeof BEHAVIOURS)[number] | 'idle' | 'batch'
 
 export interface Profile {
-  readonly habit: Habit
+  readonly habit: Behaviour
   readonly role: string
   readonly partitionAware: boolean
   /** The framework checkpoints, so the master keeps its tasks while their agent is disconnected. */
@@ -66,7 +66,7 @@ const INSISTED_NEEDS = { cpus: PROMISED.cpus / INSISTED, mem: PROMISED.mem / INS
 const RECONCILE_MS = seconds(60)
 const ENDLESS = 'sleep 1000000'
 
-export function randomProfile(random: Random, habit: Habit): Profile {
+export function randomProfile(random: Random, habit: Behaviour): Profile {
   return {
     habit,
     role: rolesOf(habit)[random.integer(3)]!,
@@ -79,7 +79,7 @@ export function randomProfile(random: Random, habit: Habit): Profile {
   }
 }
 
-function rolesOf(habit: Habit): readonly string[] {
+function rolesOf(habit: Behaviour): readonly string[] {
   if (habit === 'sleeper') return [PROMISED.role, PROMISED.role, `${PROMISED.role}/x`]
   // Nothing can be reserved for the default role.
   return habit === 'keeper' ? ['a', 'b', 'a/c'] : ['*', 'a', 'b']
@@ -151,13 +151,13 @@ export class ProfileScheduler extends Scheduler {
   }
 
   /** From now on the framework claims its role's quota guarantee, and keeps these resources. */
-  insist(): void {
+  claimGuarantee(): void {
     this.ledger.insists = true
     this.dispatch(() => this.revive())
   }
 
   /** Whether a framework that insists has got its role's whole guarantee. */
-  get hasPromised(): boolean {
+  get hasFullGuarantee(): boolean {
     const running = this.ledger.running.filter(
       ({ endless, statuses }) => endless && statuses.at(-1)?.state === 'TASK_RUNNING',
     )

@@ -32,10 +32,11 @@ export async function changeQuota({ cluster, random, note, later, pick }: FaultC
 }
 
 /** Sets the standard quota. */
-export const promise = (cluster: Cluster): Promise<string | undefined> => setQuotas(cluster, [KEPT])
+export const setStandardQuota = (cluster: Cluster): Promise<string | undefined> =>
+  setQuotas(cluster, [KEPT])
 
 /** Removes the standard quota. */
-export const promiseNothing = (cluster: Cluster): Promise<string | undefined> =>
+export const removeStandardQuota = (cluster: Cluster): Promise<string | undefined> =>
   setQuotas(cluster, [none(PROMISED.role)])
 
 /** The quota updates that restore the standard quota and remove all other quotas. */

@@ -85,7 +85,7 @@ export class SimulatedFrameworks implements Frameworks {
   }
 
   /** Starts a scheduler for each framework that waits for its next one. */
-  followAll(): void {
+  startPendingSchedulers(): void {
     for (const framework of this.#all) {
       if (!framework.abandoned && framework.address === undefined) this.#follow(framework)
     }

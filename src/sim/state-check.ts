@@ -47,7 +47,7 @@ export class StateCheck {
   }
 
   /** Checks all agents, even those without a reported change. */
-  lookAtAll(): readonly string[] {
+  checkAll(): readonly string[] {
     for (const id of this.#m?.state.agents.keys() ?? []) this.#touched.add(id)
     return this.look() ?? []
   }

@@ -47,7 +47,9 @@ export class StorageCheck {
   }
 
   /** Finds agents whose reservations and volumes differ from the master's state, and operations that never ended. */
-  unlike(agents: readonly Pick<AgentRecord, 'id' | 'pid' | 'total' | 'operations'>[]): string[] {
+  findMismatches(
+    agents: readonly Pick<AgentRecord, 'id' | 'pid' | 'total' | 'operations'>[],
+  ): string[] {
     return agents.flatMap(({ id, operations, pid, total }) => {
       const ours = toBeStored(total)
       const theirs = this.#machines.get(pid.slice(pid.indexOf('@') + 1))?.resources ?? ours

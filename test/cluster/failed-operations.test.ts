@@ -76,7 +76,7 @@ async function run(t: Test, keeper: Keeper, work: (c: Cluster) => Promise<void>)
   await c.until(() => keeper.offered?.reserved('a').isEmpty === false, 'something is reserved')
   checkpoints.failure = new Error('the disk is full')
   await work(c)
-  t.strictSame(books.lookAtAll(), [])
+  t.strictSame(books.checkAll(), [])
   await c.world.stop()
 }
 

@@ -24,7 +24,7 @@ async function withCluster(
   await c.startMaster()
   for (let i = 0; i < agents; i++) c.startAgent()
   await run(c)
-  t.strictSame(books.lookAtAll(), [])
+  t.strictSame(books.checkAll(), [])
   await c.world.stop()
   await c.world.advance(seconds(30))
   t.strictSame(c.world.leftovers(), [])

@@ -162,7 +162,7 @@ async function audited() {
   const [books, lists] = [new StateCheck(), new ListsCheck()]
   const problems: string[] = []
   const storage = new StorageCheck(text => void problems.push(text))
-  deepEqual([books.lookAtAll(), books.agents(), lists.look()], [[], [], []], 'without a master')
+  deepEqual([books.checkAll(), books.agents(), lists.look()], [[], [], []], 'without a master')
   let m!: MasterContext
   const cluster = new Cluster(1, {
     inspect: context => {
@@ -177,7 +177,7 @@ async function audited() {
   const { scheduler } = cluster.run(new Batch(['sleep 1000', 'sleep 1000', 'true']))
   await cluster.until(() => scheduler.count('TASK_FINISHED') === 1, 'a task ends')
   await cluster.world.advance(100)
-  deepEqual([books.lookAtAll(), lists.look(), problems], [[], [], []])
+  deepEqual([books.checkAll(), lists.look(), problems], [[], [], []])
   const [agent, framework] = [books.agents()[0]!, [...m.state.frameworks.values()][0]!]
   return { cluster, books, lists, storage, problems, m, agent, framework }
 }
@@ -224,12 +224,12 @@ t.test('the checks of storage watch every machine, with its further disks', asyn
   cluster.agents[0]!.volumes.use('/v', 'a', 'task')
   t.strictSame(problems, ['10.0.1.1:5051: task of role a finds no data in /v'])
   agent.operations.set('1', { ended: true } as never)
-  t.strictSame([storage.unlike([agent]), books.volumes()], [[], []])
+  t.strictSame([storage.findMismatches([agent]), books.volumes()], [[], []])
   const reservations = [{ type: 'DYNAMIC', role: 'a' } as const]
   const disk = { persistence: { id: 'v' } }
   const volume = { name: 'disk', type: 'SCALAR', scalar: { value: 1 }, reservations, disk } as const
   agent.total = agent.total.add(Resources.of([volume]))
-  t.strictSame([storage.unlike([agent]).length, books.volumes()], [1, ['v']])
+  t.strictSame([storage.findMismatches([agent]).length, books.volumes()], [1, ['v']])
 })
 
 t.test('a write that was not acknowledged may be in what the next master reads', async t => {

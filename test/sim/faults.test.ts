@@ -143,10 +143,10 @@ t.test('only messages that their senders repeat come twice', async t => {
 t.test('half of the faults are triggered by a message, which is still delivered', async t => {
   const dummy = new Dummy(['reset'])
   dummy.dice.load(0, 0.49, 0)
-  dummy.faults.strike()
+  dummy.faults.inject()
   t.strictSame(await dummy.deeds(0), [[0, 'reset', MASTER]])
   dummy.dice.load(0, 0.5, 0)
-  dummy.faults.strike()
+  dummy.faults.inject()
   t.notOk(dummy.takes(MASTER, A, PING))
   t.strictSame(await dummy.deeds(100), [[0, 'drop']])
   t.notOk(dummy.takes(A, MASTER, REGISTER, 0.99, 0.2))
@@ -159,7 +159,7 @@ t.test('half of the faults are triggered by a message, which is still delivered'
 
 t.test('a fault whose trigger message never comes is abandoned', async t => {
   const dummy = new Dummy(['reset'])
-  dummy.faults.strike()
+  dummy.faults.inject()
   t.strictSame(await dummy.deeds(), [
     [0, 'drop'],
     [20_000, 'no drop'],
@@ -171,7 +171,7 @@ t.test('extra faults in a large cluster spare its only master', async t => {
   const struck = (at: 'any' | 'one', ...kinds: FaultKind[]): FaultKind[] => {
     const { dice, faults } = new Dummy(kinds)
     dice.load(0, 0)
-    faults.strike(at)
+    faults.inject(at)
     return [...faults.struck.keys()]
   }
   t.strictSame(struck('any', 'master crash', 'reset'), ['master crash'])
@@ -200,8 +200,8 @@ t.test('ending the fault phase heals everything immediately, and nothing follows
   dummy.answer = () => 'never'
   dummy.hit('master crash').hit('agent crash', 0).hit('duplicates').hit('lost messages')
   await dummy.hit('slow checkpoints').deeds(0)
-  dummy.faults.calm()
-  dummy.faults.endMending()
+  dummy.faults.stop()
+  dummy.faults.stopRestoreRetries()
   t.equal(dummy.agents[1]!.checkpoints.held, undefined)
   const deeds = await dummy.hit('reset').deeds()
   t.strictSame(
@@ -236,7 +236,7 @@ t.test('ending the fault phase leaves a running master and working checkpoints a
   await dummy.hit('slow checkpoints').deeds()
   dummy.notes.length = 0
   dummy.answer = () => ({})
-  dummy.faults.calm()
+  dummy.faults.stop()
   const names = (await dummy.deeds(5_000)).map(([, name]) => name)
   t.notOk(names.includes('bootMaster'))
   t.equal(names.filter(name => name === '/registrar(1)/registry').length, 2, 'operators go on')

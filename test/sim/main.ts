@@ -7,7 +7,7 @@ import {
   type ExplorationReport,
 } from '../../src/sim/exploration.ts'
 import { FAULT_KINDS, type FaultKind } from '../../src/sim/faults.ts'
-import { type Habit, HABITS } from '../../src/sim/profiles.ts'
+import { type Behaviour, BEHAVIOURS } from '../../src/sim/profiles.ts'
 import { some, withOptions } from '../options.ts'
 import { exploreSeeds, serveSeeds, WORKER } from './seeds.ts'
 
@@ -29,7 +29,7 @@ const USAGE = `Usage: npm run sim -- [--seed=N] [--seeds=COUNT] [--minutes=M] [-
   --quiet       no line for seeds that pass
 
 Kinds: ${FAULT_KINDS.join(', ')}
-Habits: ${HABITS.join(', ')}
+Habits: ${BEHAVIOURS.join(', ')}
 `
 
 interface Options {
@@ -42,7 +42,7 @@ interface Options {
   readonly tasks: number
   readonly lines: number
   readonly kinds: readonly FaultKind[] | undefined
-  readonly habits: readonly Habit[] | undefined
+  readonly habits: readonly Behaviour[] | undefined
   readonly debug: boolean
   readonly quiet: boolean
 }
@@ -88,7 +88,7 @@ function readOptions(args: string[]): Options {
     debug,
     quiet,
     kinds: kinds === undefined ? undefined : some(FAULT_KINDS, 'kinds', kinds),
-    habits: habits === undefined ? undefined : some(HABITS, 'habits', habits),
+    habits: habits === undefined ? undefined : some(BEHAVIOURS, 'habits', habits),
   }
 }
 

@@ -5,7 +5,11 @@ import type { Resource } from '../../src/messages/resource.ts'
 import { type AgentHost, MASTER } from '../../src/sim/cluster.ts'
 import { restoreCluster } from '../../src/sim/operator-faults.ts'
 import { leaderResponse, sendRequest } from '../../src/sim/operator-requests.ts'
-import { otherQuotas, promise, promiseNothing } from '../../src/sim/sharing-operators.ts'
+import {
+  otherQuotas,
+  setStandardQuota,
+  removeStandardQuota,
+} from '../../src/sim/sharing-operators.ts'
 import { planned } from '../../src/sim/storage-operators.ts'
 import { Dice } from './dice.ts'
 import { A, type Deed, Dummy } from './dummy.ts'
@@ -153,8 +157,8 @@ t.test('a quota is changed for a while, and the standing promise comes back', as
     t.strictSame(await dummy.deeds(), [quotas(0, changed), quotas(15_000, restored)])
   }
   const dummy = new Dummy()
-  await promise(dummy.cluster)
-  await promiseNothing(dummy.cluster)
+  await setStandardQuota(dummy.cluster)
+  await removeStandardQuota(dummy.cluster)
   t.strictSame(await dummy.deeds(), [quotas(0, KEPT), quotas(0, none('sleepy'))])
 })
 

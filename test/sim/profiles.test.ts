@@ -14,7 +14,7 @@ import { Volumes } from '../../src/sim/volume-framework.ts'
 import { Ledger } from '../../src/sim/ledger.ts'
 import { SimulatedFrameworks } from '../../src/sim/simulated-frameworks.ts'
 import {
-  type Habit,
+  type Behaviour,
   randomProfile,
   type Profile,
   ProfileScheduler,
@@ -22,7 +22,7 @@ import {
 import { VirtualClock } from '../../src/sim/virtual-clock.ts'
 import { Dice } from './dice.ts'
 
-const temperOf = (habit: Habit, more: Partial<Profile> = {}): Profile => ({
+const temperOf = (habit: Behaviour, more: Partial<Profile> = {}): Profile => ({
   habit,
   role: 'a',
   partitionAware: true,
@@ -65,7 +65,7 @@ class Watched extends ProfileScheduler {
   readonly #clock = new VirtualClock(0)
   readonly #calls: string[] = []
 
-  constructor(habit: Habit, more: Partial<Profile> = {}) {
+  constructor(habit: Behaviour, more: Partial<Profile> = {}) {
     const ledger = new Ledger('f')
     ledger.frameworkId = { value: 'F' }
     super(temperOf(habit, more), ledger, 'own:1')
@@ -182,22 +182,26 @@ t.test('a scheduler describes its framework by its profile', async t => {
 
 t.test('each habit answers an offer in its own way', async t => {
   // The first throw is the mood, the second chooses the filter, and the third how many tasks are wanted.
-  const cases: readonly (readonly [Habit, throws: number[], tasks: number, ...calls: string[]])[] =
-    [
-      ['idle', [], 0],
-      ['greedy', [0, 0.9], 8, '0 LAUNCH 30'],
-      ['decliner', [0.69, 0.25], 0, '0 decline o 1'],
-      ['decliner', [0.7, 0, 0.9], 3, '0 LAUNCH 0'],
-      ['killer', [], 2, '0 LAUNCH 5', '2500 kill f.0', '2500 kill f.1'],
-      ['moody', [0.3], 2, '0 LAUNCH 5'],
-      ['moody', [0.29], 2, '0 LAUNCH 5', '0 suppress', '10000 revive'],
-      ['sleeper', [], 2, '0 LAUNCH 5', '0 suppress', '20000 revive'],
-      ['hoarder', [0.25], 2, '2500 LAUNCH 5'],
-      ['employer', [0], 2, '0 LAUNCH 5'],
-      ['borrower', [0], 2, '0 LAUNCH 5'],
-      ['gatherer', [0.2], 2, '0 LAUNCH_GROUP 5'],
-      ['gatherer', [0.19], 2, '0 LAUNCH_GROUP 5', '2500 kill f.0'],
-    ]
+  const cases: readonly (readonly [
+    Behaviour,
+    throws: number[],
+    tasks: number,
+    ...calls: string[],
+  ])[] = [
+    ['idle', [], 0],
+    ['greedy', [0, 0.9], 8, '0 LAUNCH 30'],
+    ['decliner', [0.69, 0.25], 0, '0 decline o 1'],
+    ['decliner', [0.7, 0, 0.9], 3, '0 LAUNCH 0'],
+    ['killer', [], 2, '0 LAUNCH 5', '2500 kill f.0', '2500 kill f.1'],
+    ['moody', [0.3], 2, '0 LAUNCH 5'],
+    ['moody', [0.29], 2, '0 LAUNCH 5', '0 suppress', '10000 revive'],
+    ['sleeper', [], 2, '0 LAUNCH 5', '0 suppress', '20000 revive'],
+    ['hoarder', [0.25], 2, '2500 LAUNCH 5'],
+    ['employer', [0], 2, '0 LAUNCH 5'],
+    ['borrower', [0], 2, '0 LAUNCH 5'],
+    ['gatherer', [0.2], 2, '0 LAUNCH_GROUP 5'],
+    ['gatherer', [0.19], 2, '0 LAUNCH_GROUP 5', '2500 kill f.0'],
+  ]
   for (const [habit, throws, count, ...calls] of cases) {
     const it = new Watched(habit).offered([...cpus(100), scalar('disk', 9)], ...throws)
     t.strictSame(await it.calls(), calls, habit)
@@ -229,7 +233,7 @@ t.test('a framework launches no more than it has room for', async t => {
 })
 
 t.test('tasks are short or long, fail, resist, or never end', async t => {
-  const first = (habit: Habit, resources: Resource[], mood: number, ...throws: number[]) => {
+  const first = (habit: Behaviour, resources: Resource[], mood: number, ...throws: number[]) => {
     const { tasks, ledger } = new Watched(habit).offered(resources, mood, 0, 0, ...throws)
     const [{ command, resources: taken = [], executor }] = tasks as [TaskInfo]
     const { endless, lent } = ledger.tasks.get('f.0')!
@@ -339,7 +343,7 @@ t.test('a scheduler asks about unfinished tasks every minute, and repeats kills'
 t.test('a sleeper that insists takes all that its role is promised, and keeps it', async t => {
   const it = new Watched('sleeper')
   it.ledger.launched('short', 'S')
-  it.insist()
+  it.claimGuarantee()
   t.strictSame(await it.calls(0), ['0 revive'])
   for (let i = 0; i < 3; i++) it.offered(cpus(9), 0, 0, 0.9)
   t.strictSame(await it.calls(), ['0 LAUNCH 0', '0 LAUNCH 0', '0 decline o 0'])
@@ -348,9 +352,9 @@ t.test('a sleeper that insists takes all that its role is promised, and keeps it
     Array.from({ length: 4 }, () => [scalar('cpus', 0.5), scalar('mem', 64)]),
   )
   for (const id of ['short', 'f.0', 'f.1', 'f.2']) it.told(id, 'TASK_RUNNING')
-  t.notOk(it.told('f.3', 'TASK_STARTING').hasPromised)
+  t.notOk(it.told('f.3', 'TASK_STARTING').hasFullGuarantee)
   it.told('f.3', 'TASK_STARTING')
-  t.ok(it.told('f.3', 'TASK_RUNNING').hasPromised)
+  t.ok(it.told('f.3', 'TASK_RUNNING').hasFullGuarantee)
 })
 
 t.test('some statuses are acknowledged only when they come again, but all ends are', async t => {
@@ -483,8 +487,8 @@ t.test('in the end every framework gets one scheduler, unless it was abandoned',
   const { frameworks, aware, http, happened } = frameworksOf()
   frameworks.crash('s1:0', undefined)
   frameworks.crash('s2:1', 5)
-  frameworks.followAll()
-  frameworks.followAll()
+  frameworks.startPendingSchedulers()
+  frameworks.startPendingSchedulers()
   t.strictSame((await happened()).slice(2), ['0 run s3:1 json'])
   t.strictSame([aware.abandoned, http.abandoned], [true, false])
   const large = frameworksOf(false)

@@ -45,14 +45,14 @@ t.test('a task that only one of two lists has', async t => {
   const { found, books, m } = await audited()
   const framework = [...m().state.frameworks.values()][0]!
   framework.tasks.delete('t1')
-  found.push(...books.lookAtAll())
+  found.push(...books.checkAll())
   t.match(found, [/^task t1 of .* is on .*-S0, and its framework has another$/])
 })
 
 t.test('more held than there is', async t => {
   const { found, books, agent } = await audited()
   agent().total = Resources.of([{ name: 'cpus', type: 'SCALAR', scalar: { value: 1 } }])
-  found.push(...books.lookAtAll())
+  found.push(...books.checkAll())
   t.match(found, [
     /^agent .*-S0 has \{"cpus":4000.*, and with its reservations \{"cpus":1000\}/,
     /^agent .*-S0: of \{"cpus":1000\} it holds \{"cpus":\d000/,

@@ -81,7 +81,7 @@ t.test("detects a master state that differs from the agent's", t => {
   check.startAgent(cluster as never, false)
   const operation = { info: { type: 'CREATE' } }
   const operations = new Map([['1', { operation, ended: false }]]) as never
-  t.match(check.unlike([{ ...agent, operations }]), [
+  t.match(check.findMismatches([{ ...agent, operations }]), [
     /^CREATE on agent a never ended$/,
     /^agent a has .*, and the master has .*disk/,
   ])
