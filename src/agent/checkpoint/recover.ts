@@ -189,14 +189,14 @@ class Recovery {
   async #task(directory: string): Promise<RecoveredTask | undefined> {
     const info = await this.#info(`${directory}/${TASK_INFO}`, TaskInfo)
     if (!info) return undefined
+    const isOfGroup = info.executor !== undefined
+    const group = isOfGroup ? await this.#info(`${directory}/${GROUP}`, GroupRecord) : undefined
+    const kill = group && (await this.#info(`${directory}/${KILL}`, KillRecord))
     const path = `${directory}/${TASK_UPDATES}`
     const text = (await this.#o.disk.read(path)) ?? ''
     try {
       const { values, bytes, isTorn } = fromLines(text)
       const records = values.map(value => checked(UpdateRecord, value) as RecoveredUpdate)
-      const isOfGroup = info.executor !== undefined
-      const group = isOfGroup ? await this.#info(`${directory}/${GROUP}`, GroupRecord) : undefined
-      const kill = group && (await this.#info(`${directory}/${KILL}`, KillRecord))
       return { info, group: group?.tasks, kill, records, updates: { path, bytes, isTorn } }
     } catch (error) {
       this.#damaged(path, error)

@@ -159,7 +159,7 @@ t.test('a corrupt file is reported, and without --strict its dependents are skip
     const why = `${file}: line 1 is not a checksum followed by JSON`
     await t.rejects(read(disk), {
       code: 'data_damaged',
-      message: `Cannot read a checkpoint: ${why}.`,
+      message: new RegExp(`^Cannot read a checkpoint: ${why}\\.$`),
     })
     const found = (await read(disk, false))!
     t.strictSame([found.errors, found.abandoned], [[why], []], 'people may look at it')
