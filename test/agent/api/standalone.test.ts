@@ -169,7 +169,7 @@ t.test('rejects unsupported launch requests', async t => {
     [{ limits: { mem: { value: 9 } } }, /a memory request must also be specified/],
     [{ resources: [scalar('gpus', 1)] }, /gpus is not supported for standalone containers/],
     [{ resources: [scalar('mem', -5)] }, /Resource .* is invalid/],
-    [{ command: {} }, /its command is empty/],
+    [{ command: {} }, /there is nothing to run/],
     [
       { resources: [{ ...scalar('disk', 5), disk: {} }] },
       /resources': only tasks can have persistent volumes and disks/,
