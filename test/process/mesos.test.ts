@@ -149,7 +149,7 @@ t.test('mesos NAME is mesos-NAME: beside it, or on the PATH', async t => {
     [['notes'], /^'notes' is not a valid command/],
     [['../mesos-log'], /is not a valid command/],
     [['--master=x', 'actors'], /^Not expecting '--master=x' before command/],
-    [['broken'], /mesos-broken cannot be run/],
+    [['broken'], /cannot run \S*mesos-broken/],
   ] as const) {
     const { status, said, printed } = await outcome(real, args, env)
     t.same([status, printed], [1, ''])

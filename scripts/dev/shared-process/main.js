@@ -1,6 +1,7 @@
 // Runs several compiled test files in one process: `node main.js FILE…`. Each file becomes a tap
 // test, with the file's tests as subtests.
 
+import { writeSync } from 'node:fs'
 import { register } from 'node:module'
 import { pathToFileURL } from 'node:url'
 import { setFileTest } from './tap.js'
@@ -22,6 +23,9 @@ replace('tap', './tap.js')
 /** The test that an uncaught error fails. @type {Pick<import('tap').Test, 'threw'>} */
 let running = top
 process.on('uncaughtException', error => running.threw(error))
+// A warning about one file's garbage must not end up in the `process.stderr` that a later file captures.
+process.removeAllListeners('warning')
+process.on('warning', ({ name, message }) => void writeSync(2, `${name}: ${message}\n`))
 
 for (const file of files) {
   await top.test(file, async t => {
