@@ -90,7 +90,10 @@ t.test('a server can find out where it listens, and what it is called', async t 
     ],
     [['--ip_discovery_command=exit 3'], /did not print an IP address: Command failed/],
     [['--ip_discovery_command=echo 127.0.0.1', '--ip=127.0.0.1'], /are mutually exclusive/],
-    [['--ip=127.0.0.1', '--advertise_ip=192.0.2.1', '--hostname_lookup'], /192.0.2.1 has no name/],
+    [
+      ['--ip=127.0.0.1', '--advertise_ip=192.0.2.1', '--hostname_lookup'],
+      /Reverse DNS lookup of 192\.0\.2\.1 failed/,
+    ],
   ] as const) {
     const { status, said } = await outcome(real, 'mesos-master', [...serving, ...flags])
     t.equal(status, 1)
