@@ -306,7 +306,7 @@ t.test('a launch fails with the reason if a network cannot be set up', skip, asy
   void until(() => existsSync(`${p.top}/begun`), 'it is asked').then(() =>
     p.processes.abandon('slow'),
   )
-  await t.rejects(slow, { message: /launch was cancelled/ })
+  await t.rejects(slow, { message: /failed to ADD: the command was cancelled/ })
   // Of one whose plugin is not there any more something stays: it could not be asked.
   const left = p.networks.left().filter(line => !line.includes('nowhere'))
   t.same(left, ['c7/record'], 'all else is undone')
