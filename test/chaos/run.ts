@@ -65,6 +65,8 @@ class Run {
   readonly #acknowledged = new Set<string>()
   readonly #problems: string[] = []
   readonly #failoverMs = new Map<string, number[]>()
+  /** By address: when a master was last asked and then answered as the leader or redirected to it. */
+  readonly #knewLeaderMs = new Map<string, number>()
   #kept = 0
   #lastAddress = ''
   /** The number of acknowledgements since the round's fault ended. */
@@ -112,6 +114,7 @@ class Run {
       await this.#round(round)
       if (this.#problems.length > 0) break
     }
+    await this.#allRejoined()
     await sleep(SETTLE_MS)
     load.stop()
     await sleep(SETTLE_MS)
@@ -240,6 +243,19 @@ class Run {
     }
   }
 
+  /** Resolves when every master knows a leader. On a busy machine, a restart takes longer than `SETTLE_MS`. */
+  async #allRejoined(): Promise<void> {
+    const sinceMs = performance.now()
+    const isMissing = (address: string) => (this.#knewLeaderMs.get(address) ?? 0) < sinceMs
+    while (this.#o.hosts.masters.some(isMissing)) {
+      if (performance.now() > sinceMs + BACK_LIMIT_MS) {
+        this.#problems.push(`a master found no leader within ${BACK_LIMIT_MS} ms`)
+        return
+      }
+      await sleep(POLL_MS)
+    }
+  }
+
   /** Asks a master again and again for something that only the leader answers itself. */
   async #askForEver(address: string): Promise<void> {
     while (!this.#closed) {
@@ -252,6 +268,7 @@ class Run {
       // If the master was restarted meanwhile, it is unclear which process answered.
       const isSame = this.#masters.incarnation(address) === incarnation
       if (answer?.status === 200 && isSame) this.#terms.claimed({ address, incarnation, askedMs })
+      if (answer?.status === 200 || answer?.status === 307) this.#knewLeaderMs.set(address, askedMs)
       await answer?.body?.cancel().catch(() => {})
       await sleep(ASK_MS)
     }
