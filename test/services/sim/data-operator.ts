@@ -149,7 +149,7 @@ export class DataOperator extends ServiceOperator {
    * A volume whose creation was confirmed late has no replica. An agent that has got a new id never
    * confirms a destruction, so that record needs `force`. Resolves to all volumes that were shown.
    */
-  async destroyUnattached(isLost: (agentId: string) => boolean): Promise<string[]> {
+  async destroyUnattached(isLost = (_agentId: string) => false): Promise<string[]> {
     const volumes = await this.#volumes()
     for (const { id, replica, state, agentId } of volumes ?? []) {
       if (replica === null && state === 'available') await this.#destroy(id)
