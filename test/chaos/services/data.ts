@@ -118,10 +118,10 @@ export class DataServices {
   }
 
   /** Removes the services with all their volumes. Resolves to what `/v2/volumes` still shows. */
-  async destroyAll(): Promise<string[]> {
+  async destroyAll(isLost: (agentId: string) => boolean): Promise<string[]> {
     this.judge.request({ effect: 'delete', volumes: ALL_NAMES })
     await this.#ask('DELETE', '/v2/groups/data?force=true&wipe=true')
-    return this.operator.destroyUnattached()
+    return this.operator.destroyUnattached(isLost)
   }
 
   /** Tells the judge what tasks have found since the last call, and what is on the disks. */

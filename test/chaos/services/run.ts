@@ -282,8 +282,11 @@ class Run {
       this.#people.act({ kind: 'remove', app, via: app, instances: 1, atMs: 0 })
     await this.#people.settled()
     await reach(QUIET_LIMIT_MS, async () => {
+      const answer = await this.#fleet.masterSays('/state')
+      const agents = (answer?.json as { slaves?: { id: string }[] } | undefined)?.slaves
+      const isLost = (agentId: string) => agents?.every(({ id }) => id !== agentId) ?? false
       const left = [
-        ...(await this.#data.destroyAll()),
+        ...(await this.#data.destroyAll(isLost)),
         ...(await remainsOf(this.#fleet, 'running')),
       ]
       return left.length > 0 ? left.join('; ') : undefined
