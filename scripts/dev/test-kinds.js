@@ -11,10 +11,11 @@ import { root } from './run.js'
 export const isLong = file => /\.long\.test\.tsx?$/.test(file)
 
 /**
- * The test measures CPU shares, which concurrent tests would distort.
+ * `fairness` measures CPU shares, which concurrent tests would distort. `newest-node` runs tests
+ * concurrently itself.
  * @param {string} file
  */
-export const needsIdleMachine = file => file.endsWith('/fairness.long.test.ts')
+export const needsIdleMachine = file => /\/(fairness|newest-node)\.long\.test\.ts$/.test(file)
 
 /** @param {string} file */
 export const usesBrowser = file =>

@@ -69,7 +69,7 @@ t.test('a report says how to repeat its run, and a seed chooses a part of the fa
 })
 
 t.test('a run stops at the first step with a problem, and reports all checks', async t => {
-  replace(t, StateCheck, 'lookAtAll', () => () => ['books'])
+  replace(t, StateCheck, 'checkAll', () => () => ['books'])
   replace(t, ListsCheck, 'look', () => () => ['lists'])
   replace(
     t,
@@ -120,8 +120,8 @@ t.test('a run stops at the first step with a problem, and reports all checks', a
 t.test('faults are injected throughout the run, and more in larger clusters', async t => {
   const strikes: string[] = []
   let looks = 0
-  replace(t, Faults, 'strike', () => at => void strikes.push(at!))
-  replace(t, Faults, 'calm', () => () => {
+  replace(t, Faults, 'inject', () => at => void strikes.push(at!))
+  replace(t, Faults, 'stop', () => () => {
     throw new Error('enough')
   })
   replace(t, ListsCheck, 'look', () => () => (looks++, []))
@@ -160,9 +160,9 @@ t.test('tasks that are not launched and loans that stay out are problems', async
   replace(t, Cluster, 'startMaster', () => async () => {})
   replace(t, Cluster, 'run', () => () => undefined as never)
   replace(t, StorageCheck, 'startAgent', () => () => {})
-  replace(t, Faults, 'calm', () => () => {})
+  replace(t, Faults, 'stop', () => () => {})
   const told: string[] = []
-  for (const name of ['finish', 'insist'] as const) {
+  for (const name of ['finish', 'claimGuarantee'] as const) {
     replace(
       t,
       ProfileScheduler,
@@ -201,7 +201,7 @@ t.test('all that is wrong at rest, and after the end, is reported', async t => {
       },
   )
   replace(t, ListsCheck, 'look', () => () => (looks++, []))
-  replace(t, StorageCheck, 'unlike', () => () => ['storage'])
+  replace(t, StorageCheck, 'findMismatches', () => () => ['storage'])
   replace(t, StateCheck, 'volumes', () => () => ['x', 'x', 'moody0.v1', 'moody0.v2', 'moody0.v2'])
   replace(t, World, 'leftovers', () => () => ['a timer'])
   let isAtRest = true
@@ -253,7 +253,7 @@ t.test('seeds choose two to five agents, and some of them further disks', async 
   const machines: boolean[] = []
   replace(t, Cluster, 'startMaster', () => async () => {})
   replace(t, StorageCheck, 'startAgent', () => (_, hasDisks) => void machines.push(hasDisks))
-  replace(t, Faults, 'calm', () => () => {
+  replace(t, Faults, 'stop', () => () => {
     throw new Error('enough')
   })
   const counts = new Set<number>()
