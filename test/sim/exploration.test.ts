@@ -178,7 +178,7 @@ t.test('tasks that are not launched and loans that stay out are problems', async
   t.strictSame([loans.problems, loans.virtualMs], [['lent resources were not reclaimed'], 900_000])
   t.strictSame(told.splice(0), [
     'finish greedy0',
-    'insist sleeper1',
+    'claimGuarantee sleeper1',
     'finish greedy0',
     'finish sleeper1',
     'finish borrower2',
