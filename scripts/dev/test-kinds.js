@@ -12,10 +12,11 @@ export const isLong = file => /\.long\.test\.tsx?$/.test(file)
 
 /**
  * `fairness` measures CPU shares, which concurrent tests would distort. `newest-node` runs tests
- * concurrently itself.
+ * concurrently itself, and `install` builds twice, which could exceed the timeout beside others.
  * @param {string} file
  */
-export const needsIdleMachine = file => /\/(fairness|newest-node)\.long\.test\.ts$/.test(file)
+export const needsIdleMachine = file =>
+  /\/(fairness|newest-node|install)\.long\.test\.ts$/.test(file)
 
 /** @param {string} file */
 export const usesBrowser = file =>
