@@ -239,7 +239,7 @@ export class RealCluster {
         clearTimeout(limit)
       }),
     )
-    await until(() => this.leftovers().length === 0, 'all processes have ended', 20_000).catch(
+    await until(() => this.leftovers().length === 0, 'all processes have ended', 5_000).catch(
       () => {},
     )
     const left = this.leftovers()
